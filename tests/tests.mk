@@ -9,7 +9,7 @@ unit_sources := $(sort $(foreach folder,$(call in_test_folders,unit),$(shell fin
 unit_tests := $(patsubst %.c,$(OUT)/%,$(unit_sources))
 sim_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/sim/test_*.c))
 script_tests := $(call in_test_folders,e2e/*/test_*.py) $(wildcard tests/interop/test_*.py)
-paxos_sims := $(filter %/test_paxos,$(sim_tests))
+paxos_sims := $(filter %/test_paxos %/test_paxos_tiny,$(sim_tests))
 chat_sims := $(filter $(OUT)/tests/sim/test_chat_%,$(sim_tests))
 tool_programs := $(patsubst %.c,$(OUT)/%,$(call in_test_folders,tools/*.c))
 bench_programs := $(patsubst %.c,$(OUT)/%,$(filter-out %/pipeline.c,$(wildcard tests/bench/*.c)))
@@ -105,6 +105,12 @@ $(OUT)/tests/bench/paxos_blaster: $(OUT)/obj/tests/bench/pipeline.o
 # The other simulations test the judge with the logs of a simulated Parte 1.
 sim_sources := $(filter-out tests/sim/test_%,$(wildcard tests/sim/*.c)) parte1-multicast/order.c
 $(filter-out $(chat_sims) $(paxos_sims),$(sim_tests)): $(call objects,$(sim_sources))
+
+# The second simulation of Paxos has rules with tiny limits. They take the place of those in libpaxos.a.
+$(OUT)/tests/sim/test_paxos_tiny: $(patsubst %.c,$(OUT)/obj/%.tiny.o,$(wildcard paxos/rules/*.c))
+$(OUT)/obj/paxos/%.tiny.o: private CPPFLAGS += -DPAXOS_TINY_LIMITS
+$(OUT)/obj/paxos/%.tiny.o: paxos/%.c $(compiler) | ready
+	$(compile)
 
 # -O0 compiles three times faster. Simulations run long enough to need optimisation.
 $(call objects,$(unit_sources) $(call in_test_folders,tools/*.c)): CFLAGS += -O0

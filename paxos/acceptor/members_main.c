@@ -106,11 +106,33 @@ static int add_disks(struct members_change *change, const char *list, bool stay,
 
 /* ---- the change ---- */
 
+/* Gives every folder the cluster id of the old member with the latest list. If no old member has a list, the
+ * new one is the first. */
+static int write_cluster_id(const struct members_change *change, const struct membership *new_members,
+                            struct error *error)
+{
+    uint64_t id = new_members->name;
+    uint32_t generation = 0;
+    int code = 0;
+
+    for (size_t i = 0; code == 0 && i < change->count; i++) {
+        const struct membership *members = &change->disks[i].acceptor.members;
+        if (change->disks[i].is_merged && members->generation > generation) {
+            generation = members->generation;
+            code = cluster_id_of_acceptor(change->files[i].folder, members, &id, error);
+        }
+    }
+    for (size_t i = 0; code == 0 && i < change->count; i++) {
+        code = cluster_id_write(change->files[i].folder, "acceptor", id, error);
+    }
+    return code;
+}
+
 /* Writes `all`, the merged state of the old members, to the disks in the order of the rule. Frees `all`. */
 static int write_disks(struct members_change *change, struct acceptor *all, struct error *error)
 {
     struct paxos_actions actions = {0};
-    int code = 0;
+    int code = write_cluster_id(change, &all->members, error);
 
     succession_record(all, &actions);
     acceptor_free(all);

@@ -121,6 +121,11 @@ void learner_reads_answered(struct learner_process *learner, const struct peer_r
     if (read == NULL) {
         return; /* the read has timed out */
     }
+    if (reply->status == HTTP_CONTENT_TOO_LARGE) { /* every store would refuse it */
+        http_reply(read->exchange, HTTP_CONTENT_TOO_LARGE, "application/json", reply->body);
+        free_read(learner, read);
+        return;
+    }
     read->ticket = 0;
     const struct json_member *values = values_of(learner, reply);
     if (values == NULL) {

@@ -25,7 +25,7 @@ void learner_fetch_begin(struct learner_process *learner, const struct peer *fro
 {
     if (learner->fetch.from == NULL) {
         log_say(&learner->process.log, LOG_INFO, "recover",
-                "the acceptors have forgotten instances that it needs: fetching the state of %s", from->name);
+                "the acceptors cannot supply the missing instances: fetching the state of %s", from->name);
         learner->fetch.from = from;
         ask_for_page(learner);
     }

@@ -155,6 +155,9 @@ static int get_status(struct process_request *request)
     struct paxos_process *process = request->process;
     cJSON *page = begin_report(process);
 
+    if (process->cluster.value != 0) {
+        document_add_unsigned(page, "cluster", process->cluster.value);
+    }
     peers_write_status(&process->peers, cJSON_AddArrayToObject(page, "peers"));
     process->role->write_status(process->owner, page);
     return process_answer_page(request, page);
@@ -359,6 +362,11 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
     }
     if (asked->is_other_site) {
         http_fail(exchange, HTTP_FORBIDDEN, "requests from a page of another site are not allowed");
+    } else if (cluster_id_differs(&process->cluster, asked->headers)) {
+        http_fail(exchange, HTTP_PRECONDITION_FAILED, "this member belongs to another cluster");
+    } else if (process->peers.is_quarantined && text_is(asked->method, "POST")) {
+        http_fail(exchange, HTTP_UNAVAILABLE,
+                  "this member is waiting for a majority of the acceptors to confirm its cluster id");
     } else if (request.route == NULL && allowed->length > 0) {
         http_add_header(exchange, "Allow", buffer_text(allowed));
         fail_with_example(&request, HTTP_METHOD_NOT_ALLOWED, "this path does not take that method");

@@ -140,6 +140,30 @@ void proposer_log_step_down(struct proposer_process *proposer, struct ballot bal
     log_leadership(proposer, LOG_WARNING, "step_down", ballot);
 }
 
+void proposer_log_contact(struct proposer_process *proposer)
+{
+    struct paxos_process *process = &proposer->process;
+    bool misses_leader = contact_misses_leader(&proposer->contact);
+    bool is_unreachable = contact_is_unreachable(&proposer->contact, &proposer->rule);
+
+    if (misses_leader && !proposer->logged_missed_leader) {
+        const struct peer *leader =
+            &process->peers.of[ROLE_PROPOSER].items[proposer->contact.leader.proposer];
+        log_say(&process->log, LOG_WARNING, "fault",
+                "%s sends heartbeats, but cannot be reached at %s, so another proposer takes over: open that "
+                "port in its firewall",
+                leader->name, leader->client.target.authority);
+    }
+    if (is_unreachable && !proposer->logged_unreachable) {
+        log_say(&process->log, LOG_WARNING, "fault",
+                "the leader cannot reach this proposer at %s: open that port in this machine's firewall, and "
+                "check PROPOSERS",
+                proposer->address.target->authority);
+    }
+    proposer->logged_missed_leader = misses_leader;
+    proposer->logged_unreachable = is_unreachable;
+}
+
 /* ---- phase 2 ---- */
 
 /* Logs phase 2 of each instance once. Retransmissions would fill the log while no majority answers. */

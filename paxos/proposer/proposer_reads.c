@@ -16,7 +16,7 @@
     (hash) = (unsigned)random_hash((struct text){(const char *)(key), (length)})
 #include <uthash.h>
 
-#define READS_TOGETHER 256 /* reads in one request to a learner */
+#define READS_TOGETHER 128 /* reads in one request to a learner; their values always fit into its answer */
 #define HEDGE_BEATS    2   /* heartbeats after which another learner is asked */
 
 struct client_read {
@@ -205,6 +205,14 @@ static void send_batch(struct proposer_process *proposer, struct client_read *re
     ask(proposer, batch);
 }
 
+static void send_alone(struct proposer_process *proposer, struct client_read *read, uint64_t instance)
+{
+    struct client_read *reads = NULL;
+
+    DL_APPEND(reads, read);
+    send_batch(proposer, reads, instance);
+}
+
 /* The rule ends reads in their order, so the search is short. */
 static struct client_read *find_read(struct proposer_process *proposer, uint64_t token)
 {
@@ -228,6 +236,11 @@ void client_reads_send(struct proposer_process *proposer, const struct paxos_act
             continue;
         }
         DL_DELETE(proposer->reads.unconfirmed, read);
+        if (read->resource.bytes ==
+            NULL) { /* a PRINT may be refused, and must not take other reads with it */
+            send_alone(proposer, read, action->instance);
+            continue;
+        }
         DL_APPEND(reads, read);
         instance = MAX(instance, action->instance);
         count++;
@@ -262,6 +275,19 @@ static void reply_batch(struct proposer_process *proposer, struct read_batch *ba
     }
 }
 
+/* Passes on a learner's 413. Every learner would answer the same, so the client must not try again. */
+static void refuse_batch(struct proposer_process *proposer, struct read_batch *batch, struct text body)
+{
+    for (struct client_read *read = batch->reads; read != NULL; read = read->next) {
+        if (read->exchange != NULL) {
+            http_reply(read->exchange, HTTP_CONTENT_TOO_LARGE, "application/json", body);
+            read->exchange = NULL;
+            proposer->stats.reads_failed++;
+        }
+    }
+    end_batch(proposer, batch, bad_answer);
+}
+
 void client_reads_answered(struct proposer_process *proposer, const struct peer_reply *answer)
 {
     struct read_batch *batch;
@@ -276,6 +302,8 @@ void client_reads_answered(struct proposer_process *proposer, const struct peer_
     batch->pending &= ~members_bit(answer->peer->number);
     if (answer->status == HTTP_CANCELLED) {
         end_batch(proposer, batch, "this proposer is shutting down");
+    } else if (answer->status == HTTP_CONTENT_TOO_LARGE) {
+        refuse_batch(proposer, batch, answer->body);
     } else if (answer->status != HTTP_OK) {
         ask(proposer, batch);
     } else {
@@ -291,7 +319,6 @@ void client_reads_take(struct proposer_process *proposer, struct process_request
 {
     struct text resource = proposer->reader.operation.resource;
     uint64_t token = ++proposer->reads.last_token;
-    struct client_read *alone = NULL;
 
     if (!is_stale) {
         proposer_read(&proposer->rule, token, &proposer->refusals);
@@ -308,8 +335,7 @@ void client_reads_take(struct proposer_process *proposer, struct process_request
         texts_copy(&read->resource, (char *)(read + 1), &resource, 1);
     }
     if (is_stale) {
-        DL_APPEND(alone, read);
-        send_batch(proposer, alone, 0); /* waits for no instance */
+        send_alone(proposer, read, 0); /* waits for no instance */
     } else {
         DL_APPEND(proposer->reads.unconfirmed, read);
     }

@@ -4,16 +4,16 @@
  * applied when everything before it was (Lamport 2001, sections 2.3 and 3).
  *
  * Guarantees: all learners apply the same commands in the same order, each once. Does not guarantee: that it
- * learns of a decision at once. It asks the acceptors for missed instances, and the leader if their answers
- * make no majority. If the acceptors have forgotten them, it needs a snapshot from another learner or a
- * store.
+ * learns of a decision at once. It asks the acceptors for missed instances. If they have forgotten them, or
+ * their votes make no majority, it needs a snapshot from another learner or a store. The last resort for such
+ * votes is the leader, which must then run phase 1 again.
  *
  * To break it: in count_accepted, keep the first value, and count acceptors whatever `order` is. */
 #include "paxos/rules/learner.h"
 
 #include "common/invariant.h"
 
-#define PATIENCE       8  /* ticks without progress, before the learner also asks the leader */
+#define PATIENCE       8  /* fruitless rounds, before the learner also asks the leader */
 #define BACKUP_TICKS   4  /* ticks without a snapshot, before the learner also asks the stores */
 #define STRANDED_TICKS 10 /* ticks without a snapshot, before the learner reports that it is stranded */
 
@@ -127,6 +127,7 @@ void learner_receive(struct learner *learner, const struct paxos_message *messag
         if (message->instance > learner->forgotten) {
             learner->forgotten = message->instance;
         }
+        learner->answering |= members_bit(message->from);
         apply_decided(learner, out);
     } else if (message->type == PAXOS_HEARTBEAT && message->instance > learner->decided_below) {
         learner->decided_below = message->instance;
@@ -159,6 +160,25 @@ static void announce_checkpoint(const struct learner *learner, struct paxos_acti
     }
 }
 
+/* Counts a round of fetches that has left the next instance with too few votes, and returns true. Silence
+ * does not count: an election would not help a learner on a slow link, or behind a firewall. */
+static bool count_fruitless_round(struct learner *learner)
+{
+    bool has_answers = members_count(learner->answering) >= members_majority(learner->acceptors);
+
+    if (learner->stuck_ticks == 0) {
+        learner->answering = 0;
+        learner->fruitless = 0;
+        return false;
+    }
+    if (!has_answers || proposal_map_find(&learner->tallies, learner->applied + 1) == NULL) {
+        return false;
+    }
+    learner->answering = 0;
+    learner->fruitless++;
+    return true;
+}
+
 void learner_tick(struct learner *learner, struct paxos_actions *out)
 {
     bool behind = learner->tallies.count > 0 || learner->decided_below > learner->applied + 1;
@@ -169,9 +189,12 @@ void learner_tick(struct learner *learner, struct paxos_actions *out)
     if (learner->stuck_ticks > 0) {
         fetch(learner, TO_ACCEPTORS, out);
     }
-    if (learner->forgotten > learner->applied) { /* no leader can propose those instances again */
+    bool was_fruitless = count_fruitless_round(learner);
+    if (learner_needs_snapshot(learner)) {
         fetch(learner, TO_LEARNERS, out);
-    } else if (learner->stuck_ticks > 0 && learner->stuck_ticks % PATIENCE == 0) {
+    }
+    bool is_forgotten = learner->forgotten > learner->applied; /* then no leader can propose it again */
+    if (was_fruitless && learner->fruitless % PATIENCE == 0 && !is_forgotten) {
         fetch(learner, TO_PROPOSERS, out);
     }
     if (learner->backup < learner->checkpoint) {

@@ -6,6 +6,8 @@
 #include "paxos/rules/proposal_map.h"
 #include "paxos/rules/sessions.h"
 
+#define LEARNER_SNAPSHOT_ROUNDS 6 /* fruitless rounds, before the learner also asks the other learners */
+
 struct learner {
     uint32_t id;
     unsigned acceptors;
@@ -17,6 +19,8 @@ struct learner {
     struct sessions sessions;
     uint64_t applied_at_tick; /* `applied` at the last tick */
     unsigned stuck_ticks;     /* ticks without progress while behind */
+    uint32_t answering;       /* the set of acceptors that have sent votes in this round of fetches */
+    unsigned fruitless;       /* rounds of fetches in a row that a majority has answered, without progress */
 
     uint64_t backup;          /* a store has a backup of the state up to this instance */
     unsigned backup_patience; /* ticks for which a checkpoint waits for a backup; 0 without stores */
@@ -35,6 +39,12 @@ void learner_checkpointed(struct learner *learner, uint64_t instance, struct pax
 
 /* Call it when a store has the state as of `instance` on its disk. */
 void learner_backed_up(struct learner *learner, uint64_t instance);
+
+/* True if the learner should install another learner's snapshot, because the acceptors cannot help it. */
+static inline bool learner_needs_snapshot(const struct learner *learner)
+{
+    return learner->forgotten > learner->applied || learner->fruitless >= LEARNER_SNAPSHOT_ROUNDS;
+}
 
 /* True if the learner should install a store's backup: acceptors have forgotten its next instance, and no
  * other learner has sent a snapshot. */

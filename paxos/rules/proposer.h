@@ -65,6 +65,7 @@ struct proposer {
     uint64_t next;                             /* the first unused instance */
     uint64_t resumed;                          /* `first` as read from disk */
     struct proposal_map slots;                 /* the leader's proposals from `first` on, with their votes */
+    uint64_t unsent;                           /* the first instance that was not sent yet */
     uint64_t sent_before;                      /* instances below it were sent before the last heartbeat */
     uint64_t repair_at_ms;                     /* a learner's fetch is ignored before this time */
     struct queued_command *queue, *queue_last; /* a list, oldest first; owned */

@@ -59,6 +59,26 @@ static void send_slots(const struct proposer *proposer, uint64_t from, uint64_t 
     send_accept(accept, out);
 }
 
+/* Sends the instances that were not sent yet, as far as the window allows. A new leader may have adopted
+ * megabytes, which must not delay its heartbeats on a slow link. */
+static void send_unsent(struct proposer *proposer, struct paxos_actions *out)
+{
+    size_t window = proposer->options.window;
+    uint64_t from = proposer->unsent > proposer->first ? proposer->unsent : proposer->first;
+    uint64_t to = proposer->first;
+    size_t bytes = 0;
+
+    while (to < proposer->next && to - proposer->first < window * PAXOS_FETCH_MAX &&
+           bytes < window * PAXOS_BATCH_BYTES) {
+        bytes += value_bytes(proposal_map_find(&proposer->slots, to)->value);
+        to++;
+    }
+    if (from < to) {
+        send_slots(proposer, from, to, out);
+        proposer->unsent = to;
+    }
+}
+
 /* Takes over the reference to the value. */
 static void add_slot(struct proposer *proposer, struct value *value)
 {
@@ -82,7 +102,8 @@ void leader_beat(struct proposer *proposer, struct paxos_actions *out)
     if (proposer->sent_before > proposer->first) {
         send_slots(proposer, proposer->first, proposer->sent_before, out);
     }
-    proposer->sent_before = proposer->next;
+    send_unsent(proposer, out);
+    proposer->sent_before = proposer->unsent;
     reads_ask(proposer, out);
     if (proposer->members.count == 0) {
         list_check_ask(proposer, &proposer->members, out);
@@ -108,7 +129,8 @@ void leader_begin(struct proposer *proposer, struct paxos_actions *out)
         add_slot(proposer, found != NULL ? value_keep(found->value) : NULL);
     }
     proposal_map_free(&proposer->found);
-    proposer->sent_before = proposer->next;
+    proposer->unsent = proposer->first;
+    proposer->sent_before = proposer->first;
     paxos_actions_add(out, (struct paxos_action){.type = PAXOS_LEAD, .ballot = proposer->ballot});
     leader_beat(proposer, out);
 }
@@ -200,7 +222,7 @@ void proposer_propose(struct proposer *proposer, struct paxos_actions *out)
         add_slot(proposer, take_batch(proposer));
     }
     if (from < proposer->next) {
-        send_slots(proposer, from, proposer->next, out);
+        send_unsent(proposer, out);
     }
     reads_flush(proposer, out);
 }
@@ -271,4 +293,5 @@ void leader_accepted(struct proposer *proposer, const struct paxos_message *mess
         proposal_map_forget(&proposer->slots, proposer->first);
         proposer->first++;
     }
+    send_unsent(proposer, out);
 }

@@ -165,6 +165,20 @@ void list_check_ask(struct proposer *proposer, const struct membership *members,
     paxos_send(out, TO_ACCEPTORS, 0, request);
 }
 
+/* A learner's checkpoint covers only decided instances. Phase 1 skips them, or a proposer that was away would
+ * fetch and propose again all that the acceptors keep for an absent learner. */
+static void skip_checkpointed(struct proposer *proposer)
+{
+    for (uint32_t i = 1; i <= proposer->options.acceptors; i++) {
+        const struct paxos_message *answer = proposer->answers[i];
+        bool is_member = answer != NULL && membership_has(&proposer->members, i, answer->identity);
+        if (is_member && answer->number >= proposer->first && answer->number <= answer->instance) {
+            proposer->first = answer->number + 1;
+            proposer->next = proposer->first;
+        }
+    }
+}
+
 static void begin(struct proposer *proposer, const struct membership *members, uint64_t draw,
                   struct paxos_actions *out)
 {
@@ -172,6 +186,7 @@ static void begin(struct proposer *proposer, const struct membership *members, u
     INVARIANT(members->count == 0 || members->count == proposer->options.acceptors);
     proposer->members = *members;
     proposer->checks_list = false;
+    skip_checkpointed(proposer);
     proposer_prepare(proposer, draw, out);
 }
 

@@ -128,7 +128,8 @@ static void ask_to_rejoin(struct store_process *store)
 
 void catch_up_advance(struct store_process *store)
 {
-    if (store->catch_up.step == SYNC_DONE || clock_monotonic_ms() < store->catch_up.again_ms) {
+    if (store->catch_up.step == SYNC_DONE || store->process.peers.is_quarantined ||
+        clock_monotonic_ms() < store->catch_up.again_ms) {
         return;
     }
     if (store->process.peers.of[ROLE_LEARNER].count == 0) {

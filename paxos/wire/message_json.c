@@ -574,7 +574,7 @@ size_t message_json_write_learn(struct buffer *out, const struct paxos_message *
     if (message->number != 0) {
         write_field(out, ",", FIELD_ACCEPTORS, message->number);
     }
-    size_t next = write_accepted(out, message, from, MESSAGE_JSON_FULL);
+    size_t next = write_accepted(out, message, from, MESSAGE_JSON_LEARN_FULL);
     buffer_add_char(out, '}');
     return next;
 }

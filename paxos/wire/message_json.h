@@ -20,6 +20,7 @@
  *          200          {"acceptorId":2,"identity":60312,"standing":3,"instanceId":7,"applied":6,
  *                        "generation":1,"members":[81524,60312,99710]}
  *                       `standing` is an enum standing. An acceptor without a list omits the last two.
+ *                       From generation 2 on, "cluster" has the cluster id (paxos/process/cluster_id.h).
  *     421 to /prepare, /accept and /confirm: the same, where "membership" names another list
  *
  * /prepare, /accept and /confirm may have "membership":812 (membership.h), and /learn "acceptors":3, the
@@ -35,6 +36,9 @@
 /* A body of this size gets no more instances. Even if the last value has the largest size, the body stays
  * within HTTP_BODY_MAX. */
 #define MESSAGE_JSON_FULL (512 * 1024)
+
+/* The same for a body of /learn. It is smaller, so that it delays no heartbeat on a slow link. */
+#define MESSAGE_JSON_LEARN_FULL (128 * 1024)
 
 /* The answer to a heartbeat from a learner that cannot catch up. Other learners answer {}. */
 #define MESSAGE_JSON_STRANDED "{\"stranded\":true}\n"

@@ -253,6 +253,21 @@ static int read_item(struct text text, struct json_object *item, struct text *na
     return field_resource(item, name, error);
 }
 
+/* True if reads_snapshot stays within its limit. Copies no data, so that a refusal is quick. */
+static bool snapshot_fits(const struct resources *resources)
+{
+    struct buffer name = {0};
+    size_t bytes = 0;
+
+    for (const struct resource *resource = resources->first; resource != NULL; resource = resource->next) {
+        buffer_clear(&name);
+        json_add_string(&name, ", ", resource->name);
+        bytes += name.length + strlen(": ") + resource->data.length;
+    }
+    buffer_free(&name);
+    return bytes <= (size_t)READS_PRINT_MIB * 1024 * 1024;
+}
+
 /* A resource that was never written has data null and version 0. */
 static void answer_one(const struct resources *resources, struct text name, struct buffer *out)
 {
@@ -290,6 +305,12 @@ static int each_read(const struct resources *resources, const struct json_object
             if (out->length > READS_BYTES) {
                 return error_set(error, ERROR_TOO_LONG,
                                  "the values that are asked for are too long for one answer");
+            }
+            if (name.bytes == NULL && !snapshot_fits(resources)) {
+                return error_set(
+                    error, ERROR_TOO_LONG,
+                    "the store is too large for PRINT, which shows at most %d MiB: read single keys with GET",
+                    READS_PRINT_MIB);
             }
             buffer_add_string(out, count > 0 ? "," : "");
             answer_one(resources, name, out);

@@ -71,8 +71,9 @@ void writes_free(struct writes *writes);
 /* Several reads in one request: {"reads":[{"resource":"x"},{"all":true}]} is answered by {"values":[…]}. The
  * value for a resource is {"data","version","timestamp"}, and the value for "all" is {"snapshot":{…}}. */
 
-#define READS_MAX   4096               /* reads in one request */
-#define READS_BYTES (48 * 1024 * 1024) /* bytes of one answer; well below the HTTP client's limit */
+#define READS_MAX       4096               /* reads in one request */
+#define READS_BYTES     (48 * 1024 * 1024) /* an answer of this size gets no more values */
+#define READS_PRINT_MIB 63                 /* the largest answer to PRINT; the HTTP client takes 64 MiB */
 
 /* Appends the array of requested values. `item` is scratch space. Errors, which leave `out` incomplete:
  * ERROR_FIELD_MISSING, ERROR_FIELD_TYPE, ERROR_FIELD_VALUE, ERROR_TOO_LONG. */

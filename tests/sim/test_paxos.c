@@ -18,7 +18,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#ifdef PAXOS_TINY_LIMITS
+#define SCHEDULES 3000
+#elif defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define SCHEDULES 5000 /* sanitizers are slow */
 #else
 #define SCHEDULES 20000
@@ -43,6 +45,16 @@ static uint64_t number_from_environment(const char *name, uint64_t fallback)
         fail_msg("%s is not a number: %s", name, text);
     }
     return number;
+}
+
+static struct world_options options_of(uint64_t seed, enum paxos_variant variant)
+{
+    struct world_options options = paxos_world_options_of(seed, variant);
+
+#ifdef PAXOS_TINY_LIMITS
+    options.window = 1 + (unsigned)(seed % 3);
+#endif
+    return options;
 }
 
 static void print_story(struct world_options options)
@@ -76,7 +88,7 @@ static enum paxos_variant chosen_variant(void)
  * invariant, so the first run finds out whether there is one. */
 static void run_one(uint64_t seed)
 {
-    struct world_options options = paxos_world_options_of(seed, chosen_variant());
+    struct world_options options = options_of(seed, chosen_variant());
 
     recorder.invariants_end_run = paxos_world_run(&options) < 0;
     if (paxos_world_run(&options) >= 0) {
@@ -102,7 +114,7 @@ static struct share run_share(uint64_t first, _Atomic uint64_t *end, unsigned wo
     struct share share = {0};
 
     for (uint64_t seed = first; seed < *end; seed += workers) {
-        struct world_options options = paxos_world_options_of(seed, variant);
+        struct world_options options = options_of(seed, variant);
         if (paxos_world_run(&options) >= 0) {
             uint64_t before = *end;
             while (seed < before && !atomic_compare_exchange_weak(end, &before, seed)) {
@@ -231,6 +243,12 @@ static void the_rules_survive_all_schedules(void **state)
     }
 }
 
+#ifdef PAXOS_TINY_LIMITS
+
+UNIT_MAIN(cmocka_unit_test(the_rules_survive_all_schedules))
+
+#else
+
 /* ---- bad variants ---- */
 
 /* STORE_SHUT_OUT must break liveness, every other bug a safety property. */
@@ -242,7 +260,7 @@ static void expect_caught(enum paxos_variant variant, const char *name)
         return;
     }
     for (uint64_t seed = 1; seed <= SCHEDULES_OF_BAD; seed++) {
-        struct world_options options = paxos_world_options_of(seed, variant);
+        struct world_options options = options_of(seed, variant);
         bool has_failed = paxos_world_run(&options) >= 0;
         if (has_failed && (recorder.property == PAXOS_LIVENESS) == (variant == STORE_SHUT_OUT)) {
             unsigned left = paxos_world_shrink(&options, skipped, SHRINK_WORK);
@@ -297,3 +315,5 @@ static void bad_stores_are_caught(void **state)
 UNIT_MAIN(cmocka_unit_test(the_rules_survive_all_schedules), cmocka_unit_test(bad_acceptors_are_caught),
           cmocka_unit_test(bad_proposers_are_caught), cmocka_unit_test(bad_learners_are_caught),
           cmocka_unit_test(bad_stores_are_caught))
+
+#endif

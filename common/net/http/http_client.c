@@ -143,6 +143,15 @@ static const llhttp_settings_t parser_callbacks = {
 
 /* ---- callbacks of the TCP connection ---- */
 
+static void await_next_part(struct http_call *call)
+{
+    struct http_client *client = call->client;
+
+    client->parts++;
+    alarm_remove(&client->hub.alarm, &call->deadline);
+    alarm_add(&client->hub.alarm, &call->deadline, uv_now(client->loop) + call->timeout_ms);
+}
+
 static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, size_t length)
 {
     struct http_client_connection *connection = connection_of(tcp);
@@ -158,6 +167,9 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
     }
     if (code != HPE_OK) {
         return "its reply is not HTTP, or longer than allowed";
+    }
+    if (connection->call != NULL && connection->call->body.length > 0) {
+        await_next_part(connection->call);
     }
     assign_calls(connection->client); /* this connection may be idle now */
     return NULL;
@@ -391,6 +403,10 @@ void http_client_call(struct http_client *client, struct http_call *call, const 
     buffer_add_string(out, path);
     buffer_add_string(out, " HTTP/1.1\r\nHost: ");
     buffer_add_string(out, client->target.authority);
+    if (client->header != NULL && client->header[0] != '\0') {
+        buffer_add_string(out, "\r\n");
+        buffer_add_string(out, client->header);
+    }
     if (body.bytes != NULL) {
         buffer_add_string(out, "\r\nContent-Type: application/json\r\nContent-Length: ");
         buffer_add_int(out, (int64_t)body.length);
@@ -401,6 +417,19 @@ void http_client_call(struct http_client *client, struct http_call *call, const 
     client->waiting_count++;
     alarm_add(&client->hub.alarm, &call->deadline, uv_now(client->loop) + timeout_ms);
     assign_calls(client);
+}
+
+void http_client_close_idle(struct http_client *client)
+{
+    struct tcp_connection *tcp;
+    struct tcp_connection *next;
+
+    DL_FOREACH_SAFE(client->hub.connections, tcp, next)
+    {
+        if (is_idle(connection_of(tcp))) {
+            tcp_close(tcp);
+        }
+    }
 }
 
 bool http_call_seen(const struct http_call *call)

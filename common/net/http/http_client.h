@@ -32,6 +32,8 @@ struct http_response {
 struct http_client {
     uv_loop_t *loop;
     struct target target;
+    const char *header; /* "name: value" for each request; not owned; may be NULL or empty */
+    uint64_t parts;     /* how often a part of a body has arrived without completing its reply */
     bool closing;
     void (*on_closed)(struct http_client *); /* called after http_client_close; may be NULL */
 
@@ -69,9 +71,13 @@ int http_client_init(struct http_client *client, uv_loop_t *loop, const char *ta
                      struct error *error);
 
 /* Sends `method` ("POST") to the encoded `path` with an optional JSON `body`; both are copied. call->on_done
- * runs after this function has returned, at the latest after `timeout_ms`. */
+ * runs after this function has returned, at the latest after `timeout_ms`. That time begins again whenever a
+ * part of the reply's body arrives, so that a long reply can cross a slow link. */
 void http_client_call(struct http_client *client, struct http_call *call, const char *method,
                       const char *path, struct text body, uint64_t timeout_ms);
+
+/* Closes the idle connections, so that the next call needs a new one. */
+void http_client_close_idle(struct http_client *client);
 
 /* For a failed call: true if any of it was sent, so that the server may have executed it. */
 bool http_call_seen(const struct http_call *call);

@@ -113,8 +113,9 @@ static void dispatch(struct http_exchange *exchange, struct text method)
     if (request.path.length < target.length) {
         request.query = query;
     }
-    request.host = http_header_get(buffer_text(&exchange->headers), "host");
-    request.is_other_site = http_is_cross_site(buffer_text(&exchange->headers), method);
+    request.headers = buffer_text(&exchange->headers);
+    request.host = http_header_get(request.headers, "host");
+    request.is_other_site = http_is_cross_site(request.headers, method);
     exchange->with_owner = true;
     server->on_request(server, exchange, &request);
 }

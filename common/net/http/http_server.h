@@ -15,10 +15,11 @@ struct http_exchange;
 
 /* A request. Valid during on_request. */
 struct http_request {
-    struct text method; /* "POST" */
-    struct text path;   /* "/instance/7", still percent-encoded */
-    struct text query;  /* "wait=decided", without the question mark; NULL bytes if there is none */
-    struct text host;   /* the header Host: "192.168.0.10:8001"; may be empty */
+    struct text method;  /* "POST" */
+    struct text path;    /* "/instance/7", still percent-encoded */
+    struct text query;   /* "wait=decided", without the question mark; NULL bytes if there is none */
+    struct text host;    /* the header Host: "192.168.0.10:8001"; may be empty */
+    struct text headers; /* for http_header_get */
     struct text body;
     bool is_other_site; /* a browser sent it for a page of another site (http_header.h) */
 };

@@ -15,6 +15,7 @@
     X(HTTP_REQUEST_TIMEOUT, 408, "Request Timeout")                                                          \
     X(HTTP_CONFLICT, 409, "Conflict")                                                                        \
     X(HTTP_GONE, 410, "Gone")                                                                                \
+    X(HTTP_PRECONDITION_FAILED, 412, "Precondition Failed")                                                  \
     X(HTTP_CONTENT_TOO_LARGE, 413, "Content Too Large")                                                      \
     X(HTTP_URI_TOO_LONG, 414, "URI Too Long")                                                                \
     X(HTTP_MISDIRECTED, 421, "Misdirected Request")                                                          \

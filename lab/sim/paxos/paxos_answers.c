@@ -76,7 +76,7 @@ void client_read_at_learner(struct world_operation *read, uint64_t instance)
     unsigned index = (world_token(read) + world.step) % WORLD_LEARNERS;
 
     if (read->judged.completed == REGISTER_NEVER) {
-        if (!world.learners[index].up) {
+        if (!world.learners[index].up || world.learners[index].firewall != FIREWALL_NONE) {
             index = (index + 1) % WORLD_LEARNERS;
         }
         read->learner = &world.learners[index];

@@ -8,14 +8,15 @@
 
 #include <sys/param.h>
 
-#define HEAL_ROUNDS   250 /* far more than correct rules need */
-#define HEAL_TICK     10  /* milliseconds in a round */
-#define EARLY_ROUNDS  30  /* the healing never ends within these, because time-outs may still fire */
-#define CALM_ROUNDS   3   /* the cluster must stay done for this many rounds */
-#define TRACED_ROUNDS 40
-#define BRIEF_ROUNDS  5
-#define RETRY_ROUNDS  4     /* a waiting client asks again after this many rounds */
-#define PACKETS_MAX   20000 /* in one round */
+#define HEAL_ROUNDS       250 /* far more than correct rules need */
+#define HEAL_TICK         10  /* milliseconds in a round */
+#define EARLY_ROUNDS      30  /* the healing never ends within these, because time-outs may still fire */
+#define CALM_ROUNDS       3   /* the cluster must stay done for this many rounds */
+#define TRACED_ROUNDS     40
+#define BRIEF_ROUNDS      5
+#define RETRY_ROUNDS      4     /* a waiting client asks again after this many rounds */
+#define CHECKPOINT_ROUNDS 20    /* only checkpoints make room at full acceptors */
+#define PACKETS_MAX       20000 /* in one round */
 
 /* Delivers packets in a random order until the network is empty. */
 static void settle(struct random *random)
@@ -49,6 +50,11 @@ static bool has_caught_up(const struct paxos_member *store)
     return store->store.serves && store->store.pending_count == 0;
 }
 
+static bool is_healthy(const struct paxos_member *member)
+{
+    return member->up && member->firewall == FIREWALL_NONE;
+}
+
 /* True if all clients have their answers, and all running learners and stores have the same writes. */
 static bool is_done(void)
 {
@@ -57,7 +63,7 @@ static bool is_done(void)
     bool learners_agree =
         first->learner.applied == second->learner.applied && first->applied == second->applied;
 
-    if (first->up && second->up && !learners_agree) {
+    if (is_healthy(first) && is_healthy(second) && !learners_agree) {
         return false;
     }
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
@@ -73,13 +79,24 @@ static bool is_done(void)
     return true;
 }
 
+static void tick(struct paxos_member *member, unsigned round, uint64_t draw)
+{
+    if (member->role == TO_LEARNERS && (round + 1) % CHECKPOINT_ROUNDS == 0) {
+        member_checkpoint(member);
+    }
+    member_tick(member, draw);
+    if (member->role == TO_PROPOSERS) {
+        network_probe(member, draw);
+    }
+}
+
 static void heal_round(struct random *random, unsigned round)
 {
     world.clock_ms += HEAL_TICK;
     for (unsigned i = 0; i < world.count; i++) {
         uint64_t draw = random_next(random);
         if (world.members[i].up) {
-            member_tick(&world.members[i], draw);
+            tick(&world.members[i], round, draw);
         }
     }
     settle(random);
@@ -140,6 +157,32 @@ static void restart_members(void)
     }
 }
 
+static void raise_firewall(struct paxos_member *member, enum firewall firewall)
+{
+    member->firewall = firewall;
+    if (firewall == FIREWALL_INCOMING) {
+        RECORD(RECORD_MAIN, _("a firewall drops all further requests to %s"), member->name);
+    } else {
+        RECORD(RECORD_MAIN, _("a firewall drops all further requests from %s"), member->name);
+    }
+}
+
+/* Leaves a minority reachable in one direction only: a proposer, often the leader, and an acceptor and a
+ * learner if the cluster can spare them. All members are up. */
+static void raise_firewalls(struct random *random)
+{
+    enum firewall firewall = random_below(random, 4) == 0 ? FIREWALL_OUTGOING : FIREWALL_INCOMING;
+    bool first_lags = world.learners[0].learner.applied < world.learners[1].learner.applied;
+
+    raise_firewall(&world.proposers[random_below(random, world.mix.proposers)], firewall);
+    if (!world.mix.bootstraps && acceptors_with_new_disks() == 0) {
+        raise_firewall(&world.acceptors[random_below(random, world.options.acceptors)], firewall);
+    }
+    if (world.options.stores == 0) {
+        raise_firewall(&world.learners[first_lags ? 0 : 1], firewall);
+    }
+}
+
 /* Records the final state of a run that made no progress. */
 static void record_state(void)
 {
@@ -178,6 +221,9 @@ void world_heal(void)
         }
     }
     restart_members();
+    if (!world.options.scripted && !world.mix.heals_minimum && random_below(&random, 2) == 0) {
+        raise_firewalls(&random);
+    }
     for (unsigned i = 0; i < HEAL_ROUNDS && calm < CALM_ROUNDS && !recorder.failed; i++) {
         recorder.on = recorded && i < (world.options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
         heal_round(&random, i);

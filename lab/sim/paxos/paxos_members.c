@@ -74,7 +74,7 @@ static void offer_snapshot(const struct paxos_member *from, uint32_t id)
 {
     struct paxos_member *to = id <= WORLD_LEARNERS ? &world.learners[id - 1] : NULL;
 
-    if (to != NULL && to->up && install_snapshot(to, &from->saved)) {
+    if (to != NULL && to->up && network_connects(to, from) && install_snapshot(to, &from->saved)) {
         RECORD(RECORD_MAIN, _("%s gets a snapshot up to instance %llu"), to->name,
                (unsigned long long)from->saved.instance);
         world.counts.snapshots++;
@@ -204,7 +204,7 @@ static void start_proposer(struct paxos_member *member)
 {
     const struct proposer_options options = {.id = member->id,
                                              .acceptors = member->knows_one ? 1 : world.options.acceptors,
-                                             .window = 4,
+                                             .window = world.options.window != 0 ? world.options.window : 4,
                                              .batch = 3,
                                              .heartbeat_ms = WORLD_TIMEOUT / 3,
                                              .timeout_ms = WORLD_TIMEOUT};

@@ -91,8 +91,46 @@ static void member_receive(struct paxos_member *member, struct paxos_message *me
     member_perform(member);
 }
 
+static bool is_ignored_heartbeat(const struct paxos_packet *packet)
+{
+    struct paxos_member *member = packet->to;
+
+    return world.healing && member->role == TO_PROPOSERS && packet->message->type == PAXOS_HEARTBEAT &&
+           !contact_admit(&member->contact, &member->proposer, packet->message->ballot);
+}
+
+/* A probe and its answer take no time. */
+static void probe(struct paxos_member *member, const struct paxos_member *other, uint64_t draw)
+{
+    bool leads = other->proposer.phase == PROPOSER_LEADS;
+
+    contact_answered(&member->contact, other->id, leads);
+    if (leads) {
+        struct paxos_message *heartbeat =
+            paxos_message_create(PAXOS_HEARTBEAT, other->id, other->proposer.ballot, other->proposer.first);
+        member_receive(member, heartbeat, draw);
+        paxos_message_release(heartbeat);
+    }
+}
+
+void network_probe(struct paxos_member *proposer, uint64_t draw)
+{
+    enum contact_probe kind = contact_tick(&proposer->contact, &proposer->proposer);
+
+    for (unsigned i = 0; kind != PROBE_NONE && i < WORLD_PROPOSERS; i++) {
+        const struct paxos_member *other = &world.proposers[i];
+        bool is_asked = kind == PROBE_ALL || other->id == proposer->contact.leader.proposer;
+        if (is_asked && other != proposer && other->up && network_connects(proposer, other)) {
+            probe(proposer, other, draw);
+        }
+    }
+}
+
 static void receive_packet(const struct paxos_packet *packet, uint64_t draw)
 {
+    if (packet->message != NULL && is_ignored_heartbeat(packet)) {
+        return;
+    }
     if (packet->message != NULL) {
         struct paxos_message *message = distort_message(packet);
         member_receive(packet->to, message, draw);
@@ -109,7 +147,9 @@ void network_deliver(size_t place, uint64_t draw, bool skipped)
     struct paxos_packet packet = world.packets[place];
     unsigned luck = (unsigned)(draw % CHANCES);
     bool is_unlucky = world.step < packet.from->cut_until[packet.to->place] || luck < world.mix.loss;
-    bool lost = !packet.to->up || (is_unlucky && !world.healing);
+    bool is_answer = packet.from->role == TO_ACCEPTORS && packet.to->role == TO_PROPOSERS;
+    bool is_blocked = !is_answer && !network_connects(packet.from, packet.to);
+    bool lost = !packet.to->up || is_blocked || (is_unlucky && !world.healing);
     bool stays = !world.healing && !lost && luck >= CHANCES - world.mix.again;
 
     assert(place < world.packets_count);

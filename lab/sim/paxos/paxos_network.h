@@ -11,4 +11,7 @@
  * With `skipped`, the packet does not arrive and is not recorded. The shrinker skips steps in this way. */
 void network_deliver(size_t place, uint64_t draw, bool skipped);
 
+/* Sends the probes that are due at a proposer (paxos/rules/contact.h). */
+void network_probe(struct paxos_member *proposer, uint64_t draw);
+
 #endif

@@ -74,7 +74,7 @@ void client_act(uint64_t draw)
     if (world.current[client] == NULL || gives_up) {
         begin_operation(client, is_write, resource);
     }
-    if (world.current[client] != NULL && proposer->up) {
+    if (world.current[client] != NULL && proposer->up && proposer->firewall != FIREWALL_INCOMING) {
         ask(world.current[client], proposer);
     }
 }

@@ -64,6 +64,12 @@ const char *paxos_type_name(enum paxos_type type)
     return names[type];
 }
 
+/* True if no firewall drops a request between these members. */
+bool network_connects(const struct paxos_member *from, const struct paxos_member *to)
+{
+    return from->firewall != FIREWALL_OUTGOING && to->firewall != FIREWALL_INCOMING;
+}
+
 void network_post(struct paxos_packet packet)
 {
     if (world.packets_count < WORLD_PACKETS) { /* a full network loses the packet */

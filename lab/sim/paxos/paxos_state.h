@@ -6,6 +6,7 @@
 #include "lab/judge/linearizability.h"
 #include "lab/sim/paxos/paxos_world.h"
 #include "paxos/rules/acceptor.h"
+#include "paxos/rules/contact.h"
 #include "paxos/rules/coordinator.h"
 #include "paxos/rules/learner.h"
 #include "paxos/rules/proposer.h"
@@ -97,6 +98,9 @@ struct world_snapshot {
 
 enum { STORE_ROLE = TO_LEARNERS + 1 };
 
+/* A fault that outlasts the healing. A firewall drops requests, and lets the answers to others pass. */
+enum firewall { FIREWALL_NONE, FIREWALL_INCOMING, FIREWALL_OUTGOING };
+
 struct paxos_member {
     unsigned role;  /* an enum paxos_to, or STORE_ROLE */
     uint32_t id;    /* from 1, within its role */
@@ -105,6 +109,7 @@ struct paxos_member {
     bool up;
     int64_t jump_ms;                   /* the error of its clock */
     unsigned cut_until[WORLD_MEMBERS]; /* for each receiver, the step before which no packet passes */
+    enum firewall firewall;
 
     /* The member has written `written` records (a store: calls), and the first `durable` are on its disk. Its
      * messages wait until all are. */
@@ -114,8 +119,9 @@ struct paxos_member {
     struct world_snapshot saved; /* a learner's checkpoint, or a store's backup of one */
 
     struct proposer proposer;
-    uint64_t decided; /* its disk says that all instances up to this one are decided */
-    bool knows_one;   /* its settings name only acceptor 1 */
+    struct contact contact; /* used only while healing: before, needless elections help to find bugs */
+    uint64_t decided;       /* its disk says that all instances up to this one are decided */
+    bool knows_one;         /* its settings name only acceptor 1 */
 
     struct acceptor acceptor;
     uint32_t identity;      /* the identity of its disk */
@@ -184,6 +190,7 @@ bool stores_is_live(const struct paxos_member *learner, const struct paxos_membe
 struct paxos_member *stores_with_latest_backup(void);
 unsigned acceptors_with_new_disks(void);
 const char *paxos_type_name(enum paxos_type type);
+bool network_connects(const struct paxos_member *from, const struct paxos_member *to);
 void network_post(struct paxos_packet packet);
 void stores_post(struct paxos_member *from, struct paxos_member *to, struct store_message message);
 

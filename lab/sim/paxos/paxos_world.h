@@ -37,6 +37,7 @@ enum paxos_variant {
 struct world_options {
     uint64_t seed;
     unsigned acceptors, stores;
+    unsigned window; /* of the proposers; 0 for the usual one */
     enum paxos_variant variant;
     const bool *skipped; /* one flag for each of WORLD_STEPS, or NULL */
     unsigned steps;

@@ -76,6 +76,18 @@ def test_a_proposal_without_wait_gets_202_and_is_decided_later():
         assert cluster.read("x")["version"] == 1
 
 
+def test_a_command_that_got_202_is_lost_if_the_leader_dies():
+    with Cluster(proposers=1, acceptors=1, learners=1, TIMEOUT_MS=3000) as cluster:
+        (leader,) = cluster.proposers
+        cluster.start().write("x", "decided")
+        cluster.acceptors[0].kill()
+        assert (
+            leader.post("/propose", cluster.command(operation="SET", resource="x", data="queued"))[0] == 202
+        )
+        leader.kill()
+        assert cluster.start().read("x")["value"] == "decided"
+
+
 def test_a_follower_sends_clients_to_the_leader():
     with Cluster() as cluster:
         cluster.start()

@@ -4,6 +4,7 @@
 import json
 import os
 import resource
+import shutil
 import sqlite3
 import subprocess
 import sys
@@ -78,6 +79,18 @@ def test_learners_without_data_recover_from_a_store():
             "both learners catch up",
         )
         assert [member.stop() for member in cluster.learners + cluster.stores] == [0] * 4
+
+
+def test_a_learner_and_a_store_that_lose_their_disks_catch_up_from_the_others():
+    with Cluster(proposers=1, acceptors=1, learners=2, stores=2, USE_CLUSTER_STORE="true") as cluster:
+        instance = cluster.start().write("x", 1)["instanceId"]
+        wait_until(lambda: cluster.acceptors[0].status()["forgotten"] >= instance, "the acceptor forgets")
+        for member in cluster.learners[1], cluster.stores[1]:
+            member.kill()
+            shutil.rmtree(member.folder)
+            cluster.start()
+            assert [cluster.read("x")["value"] for _ in range(4)] == [1] * 4
+            wait_until(lambda: member.get("/resource/x?stale=true")[1].get("data") == 1, member.name)
 
 
 def test_a_store_names_a_damaged_backup_and_replaces_a_removed_one():

@@ -401,8 +401,34 @@ static void a_jump_of_the_clock_counts_as_at_most_one_timeout(void **state)
     proposer_free(&proposer);
 }
 
+static void a_leader_sends_adopted_instances_one_window_at_a_time(void **state)
+{
+    (void)state;
+    const uint64_t window = (uint64_t)three.window * PAXOS_FETCH_MAX;
+    struct proposer proposer;
+    struct paxos_actions out = {0};
+    size_t sent = 0;
+
+    proposer_init(&proposer, &three);
+    prepare(&proposer, &out);
+    receive(&proposer, PAXOS_PROMISE, 1, &(struct proposal){3 * window, {1, 1}, NULL}, &out);
+    receive(&proposer, PAXOS_PROMISE, 3, NULL, &out);
+    for (size_t i = 0; i < out.count; i++) {
+        sent += out.items[i].type == PAXOS_SEND ? out.items[i].message->count : 0;
+    }
+    assert_int_equal(sent, window);
+
+    receive_accepted(&proposer, 1, 1, &out);
+    receive_accepted(&proposer, 3, 1, &out);
+    assert_int_equal(first_sent(&out, PAXOS_ACCEPT)->count, 1);
+    assert_int_equal(first_sent(&out, PAXOS_ACCEPT)->proposals[0].instance, window + 1);
+    paxos_actions_free(&out);
+    proposer_free(&proposer);
+}
+
 UNIT_MAIN(cmocka_unit_test(a_round_is_recorded_and_never_used_again),
           cmocka_unit_test(a_leader_proposes_the_highest_accepted_value_and_fills_the_gap),
+          cmocka_unit_test(a_leader_sends_adopted_instances_one_window_at_a_time),
           cmocka_unit_test(answers_may_take_longer_than_a_heartbeat),
           cmocka_unit_test(commands_that_come_together_share_an_instance),
           cmocka_unit_test(instances_are_decided_once_and_in_any_order),

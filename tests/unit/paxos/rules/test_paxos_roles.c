@@ -218,13 +218,23 @@ static void a_learners_memory_is_bounded(void **state)
     learner_free(&learner);
 }
 
-/* Counts the fetches that the learner sends to a role while it receives nothing. */
-static unsigned count_fetches(struct learner *learner, enum paxos_to to)
+/* Counts the fetches that the learner sends to a role while the first `answering` acceptors answer. Only
+ * acceptor 1 has a vote. */
+static unsigned count_fetches(struct learner *learner, enum paxos_to to, uint32_t answering)
 {
     unsigned count = 0;
 
     for (unsigned tick = 0; tick < 50; tick++) {
         struct paxos_actions out = {0};
+        for (uint32_t from = 1; from <= answering; from++) {
+            struct paxos_message *answer =
+                paxos_message_create(PAXOS_ACCEPTED, from, (struct ballot){1, 1}, 0);
+            if (from == 1) {
+                paxos_message_add(answer, 1, answer->ballot, NULL);
+            }
+            learner_receive(learner, answer, &out);
+            paxos_message_release(answer);
+        }
         learner_tick(learner, &out);
         for (size_t i = 0; i < out.count; i++) {
             count += out.items[i].to == to && out.items[i].message->type == PAXOS_FETCH;
@@ -235,7 +245,7 @@ static unsigned count_fetches(struct learner *learner, enum paxos_to to)
 }
 
 /* A fetch makes the leader start a new election, so its clients learn that their writes may be lost. */
-static void a_learner_fetches_forgotten_instances_from_other_learners(void **state)
+static void a_learner_asks_the_leader_only_if_an_election_would_help(void **state)
 {
     (void)state;
     struct paxos_message *beat = paxos_message_create(PAXOS_HEARTBEAT, 1, (struct ballot){1, 1}, 9);
@@ -245,12 +255,14 @@ static void a_learner_fetches_forgotten_instances_from_other_learners(void **sta
 
     learner_init(&learner, OWN_ID, ACCEPTORS);
     learner_receive(&learner, beat, &out);
-    assert_true(count_fetches(&learner, TO_PROPOSERS) > 0);
-    assert_int_equal(count_fetches(&learner, TO_LEARNERS), 0);
+    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, 0), 0);
+    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, 1), 0);
+    assert_int_equal(count_fetches(&learner, TO_LEARNERS, 1), 0);
+    assert_true(count_fetches(&learner, TO_PROPOSERS, ACCEPTORS) > 0);
 
     learner_receive(&learner, forgotten, &out);
-    assert_int_equal(count_fetches(&learner, TO_PROPOSERS), 0);
-    assert_true(count_fetches(&learner, TO_LEARNERS) > 0);
+    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, ACCEPTORS), 0);
+    assert_true(count_fetches(&learner, TO_LEARNERS, 0) > 0);
     paxos_message_release(beat);
     paxos_message_release(forgotten);
     paxos_actions_free(&out);
@@ -265,4 +277,4 @@ UNIT_MAIN(cmocka_unit_test(an_acceptor_records_before_it_answers),
           cmocka_unit_test(ballots_and_instances_out_of_bounds_are_ignored),
           cmocka_unit_test(a_learner_applies_only_a_majority_of_one_ballot_without_a_gap),
           cmocka_unit_test(a_learners_memory_is_bounded),
-          cmocka_unit_test(a_learner_fetches_forgotten_instances_from_other_learners))
+          cmocka_unit_test(a_learner_asks_the_leader_only_if_an_election_would_help))

@@ -1,0 +1,260 @@
+#include "paxos/process/cluster_id.h"
+
+#include "common/base/container_of.h"
+#include "common/config.h"
+#include "common/net/http/http_header.h"
+#include "common/system/clock.h"
+#include "common/system/file.h"
+#include "paxos/process/process.h"
+#include "paxos/wire/fields.h"
+#include "paxos/wire/message_json.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/param.h>
+
+#define HEADER        "ordem-cluster"
+#define ID_MAX        (INT64_C(1) << 53)
+#define FILE_MAX      64 /* bytes */
+#define ASK_EVERY_MS  100
+#define ANSWER_MS     2000
+#define WARN_AFTER_MS 5000
+
+/* ---- the file ---- */
+
+/* Leaves `id` unchanged if there is no file. */
+static int read_id(const char *folder, const char *role, uint64_t *id, struct error *error)
+{
+    const char *path = PATH_OF("%s/%s.cluster", folder, role);
+    struct buffer text = {0};
+    int64_t stored = 0;
+    int number = file_read(path, FILE_MAX, &text);
+    bool is_valid = number == 0 && text_to_int(text_trim(buffer_text(&text)), 1, ID_MAX, &stored);
+
+    buffer_free(&text);
+    if (is_valid) {
+        *id = (uint64_t)stored;
+    } else if (number != ENOENT) {
+        return error_set(error, ERROR_FILE,
+                         "cannot read a cluster id from %.150s: replace it with the .cluster file of another "
+                         "member",
+                         path);
+    }
+    return 0;
+}
+
+int cluster_id_write(const char *folder, const char *role, uint64_t id, struct error *error)
+{
+    const char *path = PATH_OF("%s/%s.cluster", folder, role);
+    int number = file_replace(path, text_of(STRING_OF("%" PRIu64 "\n", id)), 0644);
+
+    if (number != 0) {
+        return error_set_errno(error, ERROR_FILE, number, "cannot store the cluster id in %.200s", path);
+    }
+    return 0;
+}
+
+/* Only the file remembers the first list after a change of members. If a version without ids has made that
+ * change, the current list counts as the first. */
+int cluster_id_of_acceptor(const char *folder, const struct membership *members, uint64_t *id,
+                           struct error *error)
+{
+    *id = members->name;
+    return members->generation > 1 ? read_id(folder, "acceptor", id, error) : 0;
+}
+
+/* ---- the header ---- */
+
+static void use_id(struct paxos_process *process, uint64_t id)
+{
+    process->cluster.value = id;
+    snprintf(process->peers.header, sizeof process->peers.header, HEADER ": %" PRIu64, id);
+}
+
+bool cluster_id_differs(const struct cluster_id *cluster, struct text headers)
+{
+    struct text header = http_header_get(headers, HEADER);
+    int64_t id = 0;
+
+    return cluster->value != 0 && header.bytes != NULL && text_to_int(header, 1, ID_MAX, &id) &&
+           (uint64_t)id != cluster->value;
+}
+
+/* ---- the verdict of a majority ---- */
+
+static _Noreturn void exit_as_stranger(struct paxos_process *process)
+{
+    struct error error;
+
+    if (strcmp(process->role->name, "acceptor") == 0) {
+        error_set(&error, ERROR_CONFIG,
+                  "%.120s holds the data of another cluster: to start afresh, stop all members and delete "
+                  "their folders; or delete this one, and replace the acceptor with paxos members",
+                  process->folder);
+    } else {
+        error_set(&error, ERROR_CONFIG,
+                  "%.150s holds the data of another cluster: to start afresh, delete that folder and restart "
+                  "this member",
+                  process->folder);
+    }
+    log_say(&process->log, LOG_ERROR, "stop", "%s", error.text);
+    log_flush(&process->log);
+    fprintf(stderr, "paxos %s: %s\n", process->role->name, error.words);
+    process_abort(process);
+}
+
+/* `last` is the majority's last instance. No later one is decided, so data that is further ahead comes from
+ * another cluster, even if it has no id. */
+static void join(struct paxos_process *process, uint64_t id, uint64_t last)
+{
+    struct cluster_id *cluster = &process->cluster;
+    bool has_id = cluster->value != 0;
+    struct error error;
+
+    if (has_id ? cluster->value != id : cluster->applied > last) {
+        exit_as_stranger(process);
+    }
+    if (!has_id && cluster_id_write(process->folder, process->role->name, id, &error) != 0) {
+        log_say(&process->log, LOG_WARNING, "fault", "%s", error.text); /* the next start tries again */
+    }
+    use_id(process, id);
+    cluster_id_close(cluster);
+    process->peers.is_quarantined = false;
+    if (process->role->on_joined != NULL) {
+        process->role->on_joined(process->owner);
+    }
+}
+
+static void count_witnesses(struct paxos_process *process, uint64_t id)
+{
+    const struct cluster_id *cluster = &process->cluster;
+    unsigned agreeing = 0;
+    uint64_t last = 0;
+
+    for (unsigned i = 0; i < cluster->witness_count; i++) {
+        if (cluster->witnesses[i].id == id) {
+            agreeing++;
+            last = MAX(last, cluster->witnesses[i].instance);
+        }
+    }
+    if (agreeing >= members_majority(cluster->witness_count)) {
+        join(process, id, last);
+    }
+}
+
+/* ---- asking the acceptors ---- */
+
+/* These calls bypass peers.h: they precede the protocol, so they are neither counted nor disturbed. */
+
+static void read_answer(struct cluster_witness *witness, struct text body)
+{
+    struct json_object object = {0};
+    struct error ignored;
+    struct paxos_message *reply = message_json_read(PAXOS_LIST_REPLY, body, &ignored);
+
+    if (reply != NULL && json_object_read(&object, body, &ignored) == 0) {
+        witness->id = reply->members.name;
+        witness->instance = reply->instance;
+        (void)field_optional(&object, "cluster", 1, ID_MAX, &witness->id, &ignored);
+    }
+    paxos_message_release(reply);
+    json_object_free(&object);
+}
+
+static void on_answer(struct http_call *call, const struct http_response *response)
+{
+    struct cluster_witness *witness = container_of(call, struct cluster_witness, call);
+
+    witness->is_asked = false;
+    if (response->status != HTTP_OK || !witness->process->cluster.is_asking) {
+        return;
+    }
+    read_answer(witness, response->body);
+    if (witness->id != 0) {
+        count_witnesses(witness->process, witness->id);
+    }
+}
+
+/* A request that proposes no list changes nothing, so any role may send it in a proposer's name. */
+static void on_timer(uv_timer_t *timer)
+{
+    struct paxos_process *process = container_of(timer, struct paxos_process, cluster.timer);
+    struct cluster_id *cluster = &process->cluster;
+    bool is_late = clock_monotonic_ms() - process->started_ms >= WARN_AFTER_MS;
+
+    for (unsigned i = 0; i < cluster->witness_count; i++) {
+        struct cluster_witness *witness = &cluster->witnesses[i];
+        if (!witness->is_asked) {
+            witness->is_asked = true;
+            http_client_call(&witness->client, &witness->call, "POST", "/members",
+                             text_of("{\"proposerId\":1}"), MAX(ANSWER_MS, process->timeout_ms));
+        }
+    }
+    if (is_late && process->peers.is_quarantined && !cluster->has_warned) {
+        cluster->has_warned = true;
+        log_say(&process->log, LOG_WARNING, "recover",
+                "waiting for a majority of ACCEPTORS to confirm that the data in %s belongs to their cluster",
+                process->folder);
+    }
+}
+
+/* Skips invalid addresses: the roles that need ACCEPTORS have refused them already. */
+static void add_witnesses(struct paxos_process *process)
+{
+    struct cluster_id *cluster = &process->cluster;
+    struct text list = text_of(config_text("ACCEPTORS", ""));
+    char address[TARGET_HOST_MAX + 16];
+
+    while (list.length > 0 && cluster->witness_count < PAXOS_MEMBERS_MAX) {
+        struct cluster_witness *witness = &cluster->witnesses[cluster->witness_count];
+        *witness = (struct cluster_witness){.process = process, .call.on_done = on_answer};
+        text_copy(address, sizeof address, text_trim(text_take(&list, ',')));
+        if (http_client_init(&witness->client, &process->runtime.loop, address, 1, NULL) == 0) {
+            cluster->witness_count++;
+        }
+    }
+}
+
+static int read_claimed_id(const struct paxos_process *process, struct cluster_claim claim, uint64_t *id,
+                           struct error *error)
+{
+    if (claim.members != NULL) {
+        return cluster_id_of_acceptor(process->folder, claim.members, id, error);
+    }
+    return claim.has_data ? read_id(process->folder, process->role->name, id, error) : 0;
+}
+
+void cluster_id_check(struct paxos_process *process, struct cluster_claim claim)
+{
+    struct cluster_id *cluster = &process->cluster;
+    struct error error;
+    uint64_t id = 0;
+
+    if (read_claimed_id(process, claim, &id, &error) != 0) {
+        process_refuse_start(process, &error);
+    }
+    if (id != 0) {
+        use_id(process, id);
+    }
+    add_witnesses(process);
+    if (cluster->witness_count == 0) {
+        return;
+    }
+    cluster->applied = claim.applied;
+    cluster->is_asking = true;
+    process->peers.is_quarantined = id != 0 && process->role->is_replica;
+    uv_timer_init(&process->runtime.loop, &cluster->timer);
+    uv_timer_start(&cluster->timer, on_timer, 0, MIN(process->heartbeat_ms, ASK_EVERY_MS));
+}
+
+void cluster_id_close(struct cluster_id *cluster)
+{
+    if (!cluster->is_asking) {
+        return;
+    }
+    cluster->is_asking = false;
+    uv_close((uv_handle_t *)&cluster->timer, NULL);
+    for (unsigned i = 0; i < cluster->witness_count; i++) {
+        http_client_close(&cluster->witnesses[i].client);
+    }
+}
