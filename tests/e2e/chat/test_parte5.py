@@ -189,6 +189,24 @@ def test_the_broker_calls_the_roll_again_if_a_reply_is_lost():
         wait_until(is_repeated, "a repetition")
 
 
+def test_the_broker_calls_the_roll_when_a_server_restarts_while_no_client_asks():
+    backup, primary, roll_call = 1, 2, 3
+    with Process("broker") as broker, Socket(zmq.REQ, broker.endpoint("CLIENTS_PORT")) as ana:
+        with Socket(zmq.ROUTER, broker.endpoint("SERVERS_PORT")) as server:
+            ana.socket.send(b"read")
+            answer_as(server, server.socket.recv_multipart(), primary)
+            ana.socket.recv()
+
+        with Socket(zmq.ROUTER, broker.endpoint("SERVERS_PORT")) as server:
+            assert server.socket.poll(LIMIT * 1000), "no roll call"
+            while server.socket.poll(1000):
+                frames = server.socket.recv_multipart()
+                assert frames[1][7] == roll_call, frames
+                answer_as(server, frames, backup)
+            ana.socket.send(b"write")
+            assert server.socket.recv_multipart() == server.socket.recv_multipart()
+
+
 def posts_at(server):
     """Returns the texts of the posts that wait at a ROUTER socket."""
     requests = []

@@ -13,7 +13,7 @@ import tempfile
 from chat import read_changes
 from chat_steps import posts_in
 from logs import read_log
-from ordem import BUILD, LIMIT, ROOT, environment_without, program, scratch_folder, wait_until
+from ordem import LIMIT, ROOT, environment_without, program, scratch_folder, wait_until
 from ports import hold_port
 from tap import main
 
@@ -63,7 +63,9 @@ class Terminals:
 
     def __init__(self):
         self.folder = tempfile.mkdtemp(prefix="ordem-test-")
-        os.symlink(BUILD, os.path.join(self.folder, "build"))
+        os.mkdir(os.path.join(self.folder, "build"))
+        for name in ("parte5", "lab"):
+            os.symlink(program(name), os.path.join(self.folder, "build", name))
         self.held = {port: hold_port() for port in range(5555, 5563)}
         self.ports = {port: holder.getsockname()[1] for port, holder in self.held.items()}
         self.exported = environment_without("NET_", "LOG_", "NODE_ID", "DATA_DIR") | {
@@ -90,6 +92,10 @@ class Terminals:
         addresses = {name: f"127.0.0.1:{self.ports[port]}" for name, port in ADDRESSES.get(role, {}).items()}
         return ports | addresses
 
+    def log_file_of(self, line):
+        named = re.search(r"LOG_FILE=(\S+)", line)
+        return os.path.join(self.folder, named[1] if named else f"{len(self.processes)}.jsonl")
+
     def type(self, line):
         """Starts a command of the page, and returns when its process is ready. An `export` applies to all
         later commands."""
@@ -97,7 +103,7 @@ class Terminals:
             self.exported |= dict(word.split("=", 1) for word in self.with_free_ports(line).split()[1:])
             return
         role = line.split()[-1]
-        log = os.path.join(self.folder, f"{len(self.processes)}.jsonl")
+        log = self.log_file_of(line)
         process = subprocess.Popen(
             ["bash", "-c", "exec env " + line],
             cwd=self.folder,
@@ -153,7 +159,7 @@ def test_the_first_session_of_the_readme_works():
 
 
 def test_the_terminals_run_as_the_page_says():
-    typed, *_ = blocks(section("Start the processes"), "sh")
+    typed, (compare,), _ = blocks(section("Start the processes"), "sh")
     session = blocks(section("Start the processes"), "")[0]
     with Terminals() as terminals:
         for line in typed:
@@ -169,7 +175,7 @@ def test_the_terminals_run_as_the_page_says():
             "a change on the disk of each server",
         )
 
-        shown = terminals.session(typed_lines(session))
+        shown = terminals.session(typed_lines(session), LOG_FILE=terminals.log_file_of(typed[-1]))
         shown = [line for line in shown if not line.startswith("[sala] bot-")]  # it may choose that channel
         assert shown == printed_lines(session), shown
 
@@ -187,9 +193,20 @@ def test_the_terminals_run_as_the_page_says():
         found = [line for line in again if "ana" in line]
         assert found == ["[sala] ana: bom dia", "[sala] ana: de novo"], again
 
+        for process, _ in reversed(terminals.processes):
+            process.terminate()
+            process.wait(LIMIT)
+        judged = subprocess.run(
+            compare, shell=True, cwd=terminals.folder, capture_output=True, text=True, timeout=LIMIT
+        )
+        print(judged.stdout)
+        assert judged.returncode == 0 and re.search(
+            r"nothing acknowledged lost +[1-9]", judged.stdout
+        ), judged
+
 
 def test_the_terminals_of_a_shared_volume_run_as_the_page_says():
-    terminals_of, shared = blocks(section("Start the processes"), "sh")
+    terminals_of, _, shared = blocks(section("Start the processes"), "sh")
     session = blocks(section("Start the processes"), "")[1]
     with Terminals() as terminals:
         for line in [line for line in terminals_of if re.search("broker|proxy", line)] + shared:

@@ -177,6 +177,8 @@ def test_the_chat_shows_the_lamport_clocks_of_a_post():
         sends = re.findall(r"server\d +send +(\w+) clock=(\d+)", "".join(play.lines))
         first = {step: min(int(clock) for name, clock in sends if name == step) for step, _ in sends}
         assert first["copy"] < first["ack"] < first["answer"] < first["publication"], play.lines
+        events = re.findall(r"(server\d) +(?:send|receive) .*clock=(\d+)", "".join(play.lines))
+        assert len(events) == len(set(events)), play.lines
 
 
 def test_the_chat_asks_for_passwords_and_never_shows_them():

@@ -280,6 +280,20 @@ static void wrong_passwords_delay_the_next_attempt_and_a_right_one_ends_the_dela
     assert_int_equal(accounts_wait_ms(&accounts, TEXT("ana"), 1000), 0);
 }
 
+static void the_last_65536_request_ids_are_remembered(void **state)
+{
+    struct fixture *f = *state;
+    struct text first = f->chat.changes.items[0]->request_id;
+
+    while (f->requests < 65536) {
+        apply(f, CHANGE_LOGIN, TEXT("ana"), TEXT(""), TEXT(""));
+    }
+    assert_non_null(chat_find_request(&f->chat, first));
+    apply(f, CHANGE_LOGIN, TEXT("ana"), TEXT(""), TEXT(""));
+    assert_null(chat_find_request(&f->chat, first));
+    assert_non_null(chat_find_request(&f->chat, f->chat.changes.items[1]->request_id));
+}
+
 #define STATE_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 UNIT_MAIN(cmocka_unit_test(only_names_that_are_safe_as_paths_and_topics_are_valid),
@@ -289,4 +303,5 @@ UNIT_MAIN(cmocka_unit_test(only_names_that_are_safe_as_paths_and_topics_are_vali
           STATE_TEST(a_history_is_read_page_by_page), STATE_TEST(a_history_is_never_longer_than_an_answer),
           STATE_TEST(names_come_in_the_order_of_their_arrival), STATE_TEST(an_account_is_made_once),
           STATE_TEST(an_invalid_change_has_a_place_and_no_effect), STATE_TEST(a_cut_change_leaves_no_effect),
+          STATE_TEST(the_last_65536_request_ids_are_remembered),
           cmocka_unit_test(wrong_passwords_delay_the_next_attempt_and_a_right_one_ends_the_delay))

@@ -1,0 +1,227 @@
+#!/usr/bin/python3
+"""Parte 5: servers that lose some of their links, or bring the data of another chat."""
+
+import json
+import shutil
+import sys
+from pathlib import Path
+
+from chat import Chat
+from chat_steps import create_ana_and_geral, give_up, post, posts_in, texts
+from chat_volume import SharedChat
+from ordem import wait_until
+from ports import hold_port
+from tap import main
+
+CLOSED_PORT = {"SERVER_PORT": "0"}  # the server listens elsewhere, so its peers cannot connect
+
+
+def wait_for_words(process, event, words):
+    wait_until(lambda: words in json.dumps(process.events(event)), lambda: (words, process.events()[-9:]))
+
+
+def restart(chat, number, **settings):
+    chat.servers[number].kill()
+    chat.start_server(number, **settings)
+
+
+def check_history(client, *expected):
+    for _ in range(6):  # reaches every server at the broker
+        assert texts(client.ask("history", channel="geral")) == list(expected)
+
+
+def post_when_possible(client, text):
+    """Servers that wait for each other refuse writes. A login may be repeated without harm."""
+    wait_until(lambda: client.ask("login", user="ana")["status"] == "sucesso", "a primary")
+    post(client, text)
+
+
+# ---- an isolated server ----
+
+
+def test_a_server_that_loses_the_broker_and_the_primary_leads_only_once_the_broker_is_back():
+    with Chat(2) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.broker.kill()
+        chat.kill(1)
+        wait_for_words(chat.servers[2], "elect", "may be the isolated one")
+        assert chat.primary() is None
+
+        chat.restart("broker")
+        post(client, "afterwards")
+
+
+def test_a_survivor_that_restarts_waits_for_the_dead_primary_only_if_no_client_wrote():
+    with Chat(2) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        before = chat.same_data()
+        chat.kill(1)
+        wait_until(lambda: chat.primary() == 2, "server2 leads")
+        restart(chat, 2)
+        wait_for_words(chat.servers[2], "elect", "give it up")
+        assert chat.data(2) == before
+
+        wait_until(lambda: give_up(chat, "server1")[0] == 0, "server1 is given up")
+        post(client, "alone")
+        restart(chat, 2)
+        post(client, "alone again")
+
+
+# ---- closed ports ----
+
+
+def check_a_closed_port(closed, **settings):
+    with Chat(2, **settings) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        restart(chat, closed, **CLOSED_PORT)
+        for server in chat.servers.values():
+            wait_for_words(server, "unreachable", f"open TCP port {chat.ports[closed - 1]}")
+        post_when_possible(client, "through")
+        assert posts_in(chat.same_data()) == ["through"]
+        check_history(client, "through")
+
+
+def test_a_backup_with_a_closed_port_stays_in_sync_and_names_the_port():
+    check_a_closed_port(2)
+
+
+def test_a_primary_with_a_closed_port_keeps_its_majority_and_names_the_port():
+    check_a_closed_port(1, QUORUM="majority")
+
+
+def cut_off(chat, number, nowhere):
+    """Restarts a server so that it has no connection with its peers. It still reaches all other roles."""
+    port = nowhere.getsockname()[1]
+    servers = ",".join(f"server{n}=127.0.0.{n + 1}:{port}" for n in chat.servers)
+    restart(chat, number, SERVERS=servers, **CLOSED_PORT)
+    wait_for_words(chat.servers[number], "unreachable", "is cut off from live servers")
+    wait_for_words(chat.servers[number], "unreachable", f"open TCP port {port}")
+
+
+def test_a_backup_that_is_cut_off_from_the_primary_answers_no_reads():
+    with Chat(2) as chat, chat.client() as client, hold_port() as nowhere:
+        create_ana_and_geral(client)
+        cut_off(chat, 2, nowhere)
+        post(client, "without server2")
+        check_history(client, "without server2")
+
+
+def test_the_lowest_rank_gives_way_if_it_is_cut_off_from_the_majority():
+    with Chat(QUORUM="majority") as chat, chat.client() as client, hold_port() as nowhere:
+        create_ana_and_geral(client)
+        cut_off(chat, 1, nowhere)
+        post_when_possible(client, "without server1")
+        wait_until(lambda: chat.data(2) == chat.data(3), "equal disks")
+        check_history(client, "without server1")
+
+
+# ---- the broker ----
+
+
+def test_a_primary_without_the_broker_gives_way_and_stays_a_backup():
+    with Chat(2) as chat, chat.client() as client, hold_port() as nowhere:
+        create_ana_and_geral(client)
+        restart(chat, 1, BROKER=f"127.0.0.1:{nowhere.getsockname()[1]}")
+        wait_for_words(chat.servers[1], "unreachable", "cannot connect to the broker")
+        post(client, "through server2")
+        assert posts_in(chat.same_data()) == ["through server2"]
+
+
+def test_a_leader_without_the_broker_gives_up_its_lease():
+    with SharedChat(2, start=0) as chat, chat.client() as client, hold_port() as nowhere:
+        chat.start_server(1, BROKER=f"127.0.0.1:{nowhere.getsockname()[1]}")
+        wait_for_words(chat.servers[1], "elect", "leads")
+        chat.start_server(2)
+        create_ana_and_geral(client)
+        wait_for_words(chat.servers[1], "unreachable", "cannot connect to the broker")
+
+
+def test_servers_on_a_volume_resume_after_a_long_absence_of_the_broker():
+    with SharedChat(2) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.broker.kill()
+        for server in chat.servers.values():
+            wait_for_words(server, "unreachable", "cannot connect to the broker")
+        chat.restart("broker")
+        post(client, "afterwards")
+
+
+# ---- the data of another chat ----
+
+
+def folder_of(chat, number):
+    return Path(chat.folder, f"data-server{number}")
+
+
+def remove_chat_id(folder):
+    """Makes the log look like one that was begun before 1.9.0."""
+    first, rest = (folder / "users.json").read_text().split("\n", 1)
+    change = json.loads(first)
+    del change["target"]
+    (folder / "users.json").write_text(json.dumps(change) + "\n" + rest)
+
+
+def bring_other_data(chat, number, has_posts=True, is_old=False):
+    """Replaces a server's folder by that of another chat, whose epoch is higher."""
+    with Chat(1) as other, other.client() as client:
+        for _ in range(4):
+            restart(other, 1)
+            wait_until(other.strongest_leads, "a new epoch")
+        if has_posts:
+            create_ana_and_geral(client)
+            post(client, "theirs")
+        other.servers[1].stop()
+        shutil.rmtree(folder_of(chat, number))
+        shutil.copytree(folder_of(other, 1), folder_of(chat, number))
+    if is_old:
+        remove_chat_id(folder_of(chat, number))
+
+
+def check_that_other_data_is_refused(number, is_old, **settings):
+    with Chat(**settings) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.kill(number)
+        post(client, "ours")
+        bring_other_data(chat, number, is_old=is_old)
+        theirs = chat.data(number)
+        chat.start_server(number)
+        chat.servers[number].expect_refusal("holds another chat's data")
+        assert chat.data(number) == theirs
+        check_history(client, "ours")
+
+        shutil.rmtree(folder_of(chat, number))
+        chat.start_server(number)
+        assert posts_in(chat.same_data()) == ["ours"]
+
+
+def test_the_lowest_rank_with_the_data_of_another_chat_stops_and_can_start_afresh():
+    check_that_other_data_is_refused(1, is_old=False)
+
+
+def test_a_backup_with_old_data_of_another_chat_stops_and_can_start_afresh():
+    check_that_other_data_is_refused(3, is_old=True, QUORUM="majority")
+
+
+def test_a_server_joins_by_itself_if_its_other_chat_had_no_writes():
+    with Chat(2) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.kill(1)
+        post(client, "ours")
+        bring_other_data(chat, 1, has_posts=False)
+        chat.start_server(1)
+        assert posts_in(chat.same_data()) == ["ours"]
+
+
+def test_a_server_with_the_volume_of_another_chat_stops():
+    with SharedChat(2, start=1) as chat, chat.client() as client, SharedChat(2, start=0) as other:
+        create_ana_and_geral(client)
+        post(client, "ours")
+        theirs = {"DATA_DIR": other.volume, "VOLUME_ID_DIR": f"{other.folder}/volume-id"}
+        other.start_server(2, **theirs).stop()
+
+        chat.start_server(2, **theirs).expect_refusal("holds another chat's data")
+        check_history(client, "ours")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__], shares=2)
