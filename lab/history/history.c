@@ -68,6 +68,16 @@ bool history_is_of(const struct history *history, const char *name)
     return false;
 }
 
+bool process_logs_event(const struct history *history, const struct process *process, enum event_kind kind)
+{
+    for (size_t i = 0; i < process->event_count; i++) {
+        if (history->events[process->events[i]].kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool history_has_datagrams(const struct history *history)
 {
     for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {

@@ -110,7 +110,7 @@ static bool is_running(const struct history *history)
     return false;
 }
 
-/* Marks the faults that came after the last line about a command. */
+/* Marks the faults that came after the last line about a command, and after the clients gave up. */
 static void mark_late_interventions(struct history *history)
 {
     int64_t last_us = INT64_MIN;
@@ -119,21 +119,14 @@ static void mark_late_interventions(struct history *history)
         return;
     }
     for (size_t i = 0; i < history->event_count; i++) {
-        if (history->events[i].command != HISTORY_NONE) {
+        if (history->events[i].command != HISTORY_NONE || history->events[i].kind == EVENT_GIVE_UP) {
             last_us = MAX(last_us, history->events[i].wall_us);
         }
     }
     for (size_t i = 0; i < history->intervention_count; i++) {
         const struct event *event = &history->events[history->interventions[i].event];
-        bool is_fault =
-            event->kind == EVENT_KILL || event->kind == EVENT_PAUSE || event->kind == EVENT_PARTITION;
-        history->interventions[i].too_late = is_fault && event->wall_us > last_us;
+        history->interventions[i].too_late = event_begins_fault(event) && event->wall_us > last_us;
     }
-}
-
-static bool have_same_sender(const struct command_record *one, const struct command_record *other)
-{
-    return one->sender == other->sender && one->sender_process == other->sender_process;
 }
 
 /* Returns true if two senders begin with the same seq. The seq may then be a counter of each sender, not a
@@ -152,7 +145,7 @@ static bool senders_count_alone(const struct history *history)
             lowest = command;
             shared = false;
         } else if (command->seq == lowest->seq) {
-            shared |= !have_same_sender(command, lowest);
+            shared |= !commands_share_sender(command, lowest);
         }
     }
     return shared;
@@ -182,7 +175,8 @@ static bool seqs_are_positions(const struct history *history)
             if (last != NULL && line->seq - 1 != last->seq) {
                 return false;
             }
-            sender_changes |= last != NULL && !have_same_sender(command, &history->commands[last->command]);
+            sender_changes |=
+                last != NULL && !commands_share_sender(command, &history->commands[last->command]);
             last = line;
         }
     }
@@ -230,5 +224,6 @@ void history_complete(struct history *history)
     history->running = history->running || is_running(history);
     history_find_gaps(history);
     history_find_left_out(history);
+    history_check_beginning(history);
     mark_late_interventions(history);
 }

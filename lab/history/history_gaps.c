@@ -32,7 +32,7 @@ static void check_tears(struct history *history)
             history_distrust_source(history, tear->place.source);
             history_add_problem(history, HISTORY_NONE, true,
                                 "%.*s: its last line, line %" PRIu32
-                                ", is cut, and no log shows that its node was killed",
+                                ", is truncated, and no log shows that its node was killed",
                                 (int)file.length, file.bytes, tear->place.number);
         }
     }
@@ -184,10 +184,10 @@ static void check_ends(struct history *history)
         }
         if (process->starts == 0 &&
             (has_start[process->format] || !has_first_delivery(history, &process->lives[0]))) {
-            history_add_problem(
-                history, p, true,
-                "%.*s's log lacks its beginning (no start event): cut, or LOG_LEVEL quieter than info",
-                (int)name.length, name.bytes);
+            history_add_problem(history, p, true,
+                                "%.*s's log lacks its beginning (no start event): it is truncated, or "
+                                "LOG_LEVEL was quieter than info",
+                                (int)name.length, name.bytes);
         }
         bool ends_without_reason = !process->stopped && !process->last_life->crashed;
         if (history->running || !ends_without_reason || is_torn(history, process)) {
@@ -195,7 +195,7 @@ static void check_ends(struct history *history)
         }
         if (has_stop[process->format]) {
             history_add_problem(history, p, true,
-                                "%.*s's log has no end (no stop event), and others have: it may be cut",
+                                "%.*s's log has no stop event, unlike the others: it may be truncated",
                                 (int)name.length, name.bytes);
         }
     }
@@ -206,4 +206,58 @@ void history_find_gaps(struct history *history)
     check_ends(history);
     check_tears(history);
     check_clients(history);
+}
+
+/* ---- a shared log without its beginning ---- */
+
+/* Without a start line, its messages still show that a process belongs to the chat: they have a service and a
+ * Lamport time. Returns true if one of the chat's servers lacks its start line, and no other has a change. */
+static bool recognize_chat(struct history *history)
+{
+    bool has_unknown_server = false;
+
+    for (size_t i = 0; i < history->transfer_count; i++) {
+        const struct transfer_record *transfer = &history->transfers[i];
+        struct process *process = &history->processes[history->events[transfer->event].process];
+        bool is_of_chat = process->format == RECORD_OWN && transfer->service != NAMES_NONE &&
+                          transfer->clock != LOG_RECORD_NO_NUMBER;
+        if (is_of_chat && process->starts == 0 && process->role == ROLE_REPLICA) {
+            process->part = names_number(&history->texts, text_of(PART_CHAT));
+            has_unknown_server = true;
+        }
+    }
+    for (size_t p = 0; p < history->process_count; p++) {
+        if (history->processes[p].is_server && history->processes[p].delivery_count > 0) {
+            return false;
+        }
+    }
+    return has_unknown_server;
+}
+
+/* After its first rotation, a log is still whole: both files remain. */
+static bool has_lost_start(const struct history *history)
+{
+    for (size_t i = 0; i < history->life_count; i++) {
+        const struct life *life = &history->lives[i];
+        bool has_start = history->events[life->events[0]].kind == EVENT_START;
+        if (!has_start && (life->delivery_count > 0 || history->processes[life->process].starts == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void history_check_beginning(struct history *history)
+{
+    history->lacks_beginning = recognize_chat(history) || (history->rotated && has_lost_start(history));
+    if (!history->lacks_beginning) {
+        return;
+    }
+    for (size_t p = 0; p < history->process_count; p++) {
+        history->processes[p].truncated = true;
+    }
+    history->operations_unclear = true;
+    history->problem_count = history->further_problems = 0; /* the cause replaces its many symptoms */
+    history_add_problem(history, HISTORY_NONE, true,
+                        "the beginning of the log is gone: it was rotated or truncated");
 }

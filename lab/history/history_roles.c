@@ -9,6 +9,8 @@
 
 /* ---- what a name says ---- */
 
+/* Patterns of fnmatch, in any letter case. NON_REPLICAS matches seq, seq1.log, kv_sequencer and Cliente2, but
+ * not sequoia. LEADERS matches leader and no_lider.log. */
 #define NON_REPLICAS "@(seq?([!a-z]*)|*@(client|sequenc|coord|propos|acceptor|broker|proxy|rabbit)*)"
 #define LEADERS      "*@(leader|lider|líder)*"
 
@@ -94,16 +96,6 @@ static void leave_out(struct history *history, struct text name, enum left_out_k
 
 /* ---- processes with events ---- */
 
-static bool logs_event(const struct history *history, const struct process *process, enum event_kind kind)
-{
-    for (size_t i = 0; i < process->event_count; i++) {
-        if (history->events[process->events[i]].kind == kind) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns true if the process sends as the replicas do not: it only forwards, or they send nothing. */
 static bool sends_unlike_replicas(const struct history *history, const struct process *process)
 {
@@ -112,7 +104,7 @@ static bool sends_unlike_replicas(const struct history *history, const struct pr
     for (size_t p = 0; p < history->process_count; p++) {
         replicas_send |= history->processes[p].delivery_count > 0 && history->processes[p].send_count > 0;
     }
-    return logs_event(history, process, EVENT_SEND) && (process->send_count == 0 || !replicas_send);
+    return process_logs_event(history, process, EVENT_SEND) && (process->send_count == 0 || !replicas_send);
 }
 
 /* The role in its start line decides; else its name; else its events. */
@@ -160,10 +152,17 @@ void history_find_roles(struct history *history)
         if (process->role != ROLE_REPLICA || process->delivery_count > 0) {
             continue;
         }
+        struct text name = history_process_name(history, p);
         enum left_out_kind kind = kind_of_process(history, process);
         if (kind != LEFT_OUT_REPLICA) {
             process->role = ROLE_AUXILIARY;
-            leave_out(history, history_process_name(history, p), kind);
+            leave_out(history, name, kind);
+        } else if (process->role_name == NAMES_NONE && process->part == NAMES_NONE &&
+                   sends_unlike_replicas(history, process)) {
+            history_add_problem(history, HISTORY_NONE, false,
+                                "%.*s counts as a replica, but only sends: if it is a sequencer or a client, "
+                                "log that as \"role\" in its start line",
+                                (int)name.length, name.bytes);
         }
     }
 }
@@ -213,11 +212,12 @@ static enum left_out_kind kind_of_file(const struct history *history, struct tex
         return LEFT_OUT_REPLICA;
     }
     enum left_out_kind kind = kind_by_name(history, name);
+    /* Such as notes.txt or settings.json.gz. */
     bool may_be_notes = matches(name, "*.@(txt|json)?(.gz)") && !matches(name, LEADERS);
     return kind == LEFT_OUT_UNCLEAR && may_be_notes ? LEFT_OUT_OTHER_FILE : kind;
 }
 
-/* The lab writes these beside the logs of each run. */
+/* The lab writes these beside the logs of each run. A folder may precede the name. */
 #define RESULT_FILES "?(*/)@(run.json|faults.json|verdict.txt)"
 
 static void leave_out_origins(struct history *history)

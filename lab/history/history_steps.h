@@ -34,6 +34,9 @@ void history_find_gaps(struct history *history);
 /* Lists the stuck replicas, and the files and processes without any event. (history_roles.c) */
 void history_find_left_out(struct history *history);
 
+/* Finds out whether a log that the processes share has lost its beginning. (history_gaps.c) */
+void history_check_beginning(struct history *history);
+
 /* ---- a helper of several steps ---- */
 
 /* One side of a partition such as "node1,node2|node3". */

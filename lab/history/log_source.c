@@ -200,7 +200,7 @@ int log_sources_add(struct log_sources *sources, const char *argument, struct er
     }
     int code = add_folder(sources, argument, 0, &found, error);
     if (code == 0 && found == 0) {
-        return error_set(error, ERROR_FILE, "%s holds no log: no such file as *.jsonl, *.log or *.txt",
+        return error_set(error, ERROR_FILE, "%s holds no log: no file is named *.jsonl, *.log or *.txt",
                          argument);
     }
     return code;

@@ -22,11 +22,11 @@ uint32_t names_find(const struct names *names, struct text text)
     return name != NULL ? name->number : NAMES_NONE;
 }
 
-uint32_t names_number(struct names *names, struct text text)
+static uint32_t find_or_add(struct names *names, struct text text)
 {
     uint32_t number = names_find(names, text);
 
-    if (number != NAMES_NONE || text.bytes == NULL) {
+    if (number != NAMES_NONE) {
         return number;
     }
     struct name *name = memory_new(sizeof *name + text.length + 1);
@@ -38,6 +38,23 @@ uint32_t names_number(struct names *names, struct text text)
     names->order = memory_grow(names->order, &names->capacity, names->count + 1, sizeof(struct name *));
     names->order[names->count++] = name;
     return name->number;
+}
+
+/* A log often repeats the name of the line above, or lists commands in the order of an earlier log. Trying
+ * these two numbers first avoids most of the hash table's cache misses. */
+uint32_t names_number(struct names *names, struct text text)
+{
+    if (text.bytes == NULL) {
+        return NAMES_NONE;
+    }
+    for (uint32_t guess = names->latest; guess <= names->latest + 1 && guess < names->count; guess++) {
+        if (text_equal(text, names_text(names, guess))) {
+            names->latest = guess;
+            return guess;
+        }
+    }
+    names->latest = find_or_add(names, text);
+    return names->latest;
 }
 
 struct text names_text(const struct names *names, uint32_t number)

@@ -13,6 +13,7 @@ struct names {
     struct name *table;  /* a uthash table, owned */
     struct name **order; /* by number */
     size_t count, capacity;
+    uint32_t latest; /* the last result of names_number */
 };
 
 /* Returns the number of `text`, and stores a copy if it is new. NAMES_NONE for a NULL text. */

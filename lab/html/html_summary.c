@@ -107,6 +107,16 @@ static void add_verdict(struct drawn_run *run, enum guarantee guarantee, cJSON *
     }
 }
 
+static void add_outage(const struct drawn_run *run, cJSON *out)
+{
+    struct buffer sentence = {0};
+
+    if (outage_describe(run->history, &run->report->judgement.clients.outage, &sentence)) {
+        document_add_text(out, "outage", buffer_text(&sentence));
+    }
+    buffer_free(&sentence);
+}
+
 static void add_luck(const struct drawn_run *run, cJSON *out)
 {
     struct buffer sentence = {0};
@@ -470,6 +480,7 @@ cJSON *html_summarize(struct drawn_run *run, const char *name)
     for (size_t i = 0; i < history->problem_count; i++) {
         document_add_text(problems, NULL, text_of(history->problems[i].text));
     }
+    add_outage(run, out);
     add_luck(run, out);
     add_marks(run, out);
     add_critical_sections(run, out);

@@ -76,7 +76,25 @@ struct silence history_find_silence(const struct history *history, int64_t from_
     return silence;
 }
 
-/* Returns when the first client got its last answer. Later pauses may only mean that clients are done. */
+static bool has_given_up(const struct history *history, struct text client)
+{
+    uint32_t process = names_find(&history->process_names, client);
+
+    return process != NAMES_NONE && process_logs_event(history, &history->processes[process], EVENT_GIVE_UP);
+}
+
+static int64_t end_of_logs_us(const struct history *history)
+{
+    int64_t end_us = 0;
+
+    for (size_t p = 0; p < history->process_count; p++) {
+        end_us = MAX(end_us, history->processes[p].last_us);
+    }
+    return end_us;
+}
+
+/* Returns when the first client got its last answer. Later pauses may only mean that clients are done. A
+ * client that gave up was never done. */
 static int64_t first_client_done_us(const struct history *history)
 {
     struct names clients = {0};
@@ -93,8 +111,10 @@ static int64_t first_client_done_us(const struct history *history)
             }
         }
     }
-    for (size_t i = 0; i < clients.count; i++) {
-        done_us = MIN(done_us, history_time(history, last[i]));
+    for (uint32_t i = 0; i < clients.count; i++) {
+        bool gave_up = has_given_up(history, names_text(&clients, i));
+        int64_t own_us = gave_up ? end_of_logs_us(history) : history_time(history, last[i]);
+        done_us = MIN(done_us, own_us);
     }
     names_free(&clients);
     free(last);

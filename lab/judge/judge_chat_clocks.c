@@ -81,13 +81,13 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
         verdict_exempt(verdict, _("no server has logged a round of clock synchronization"));
     } else if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,
-                      "after %" PRIu64 " round the clocks were farther apart than it promises",
-                      "after %" PRIu64 " rounds the clocks were farther apart than they promise");
+                      "after %" PRIu64 " round the clocks were farther apart than its bound",
+                      "after %" PRIu64 " rounds the clocks were farther apart than their bounds");
     } else {
         buffer_add_format(&verdict->finding,
-                          ngettext("%" PRIu64 " round kept its promise; the clocks had been up to %" PRId64
+                          ngettext("%" PRIu64 " round met its bound; the clocks had been up to %" PRId64
                                    " ms apart",
-                                   "%" PRIu64 " rounds kept their promise; the clocks had been up to %" PRId64
+                                   "%" PRIu64 " rounds met their bounds; the clocks had been up to %" PRId64
                                    " ms apart",
                                    rounds),
                           rounds, skew_ms);

@@ -90,7 +90,7 @@ static void explain_partition(struct verdict *verdict, int64_t time_us)
         }
     }
     if (partition != HISTORY_NONE) {
-        verdict_explain(verdict, _(": {1} was cut off from the others"),
+        verdict_explain(verdict, _(": a partition had isolated {1}"),
                         the_name(history->events[partition].target));
         verdict_cite(verdict, partition);
     }

@@ -139,8 +139,9 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
     }
     free(is_counted);
     if (verdict->count > 0) {
-        verdict_count(verdict, verdict->count, "%" PRIu64 " command was delivered unsent or altered",
-                      "%" PRIu64 " commands were delivered unsent or altered");
+        verdict_count(verdict, verdict->count,
+                      "%" PRIu64 " command was altered, or delivered without being sent",
+                      "%" PRIu64 " commands were altered, or delivered without being sent");
     } else if (unlogged > 0) {
         verdict->outcome = OUTCOME_UNKNOWN;
         verdict_count(

@@ -117,7 +117,7 @@ static void explain_jump(struct verdict *verdict, uint32_t last, uint32_t event,
     } else if (left_out->seq != expected) {
         verdict_explain(verdict, _(": number {1} is missing, there and in every log"), the_count(expected));
     } else {
-        verdict_explain(verdict, _(": the node left out number {1}, {2}"), the_count(expected),
+        verdict_explain(verdict, _(": the node skipped number {1}, {2}"), the_count(expected),
                         the_command(left_out->command));
         verdict_cite(verdict, line_about(history, left_out->command));
     }
@@ -214,13 +214,12 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
     }
     if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,
-                      "%" PRIu64 " time a number was used twice, left out, or not in its turn",
-                      "%" PRIu64 " times a number was used twice, left out, or not in its turn");
+                      "in %" PRIu64 " case, a number was reused, skipped or out of order",
+                      "in %" PRIu64 " cases, a number was reused, skipped or out of order");
     } else if (!whole) {
         verdict_doubt(verdict, _("the logs do not show the numbers of all commands"));
     } else {
-        verdict_count(verdict, history->numbered_count,
-                      "%zu command, with a number of its own, and none left out",
-                      "%zu commands, each with a number of its own, and none left out");
+        verdict_count(verdict, history->numbered_count, "%zu command has a unique number, without gaps",
+                      "%zu commands have unique numbers, without gaps");
     }
 }

@@ -36,10 +36,16 @@ void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
                            the_name(verdict->history->commands[command].key));
         return;
     }
-    verdict_doubt_that(verdict,
-                       _("the effect of command {1} is unknown: the judge does not know its type, or it "
-                         "lacks its key or value"),
-                       the_text(names_text(&verdict->history->uuids, command)));
+    struct buffer types = {0};
+    for (enum command_type type = 0; type < COMMAND_TYPES; type++) {
+        if (type != COMMAND_RULE && command_traits(type).effect != EFFECT_UNKNOWN) {
+            buffer_add_format(&types, "%s%s", types.length > 0 ? ", " : "", command_type_name(type));
+        }
+    }
+    verdict_doubt_that(
+        verdict, _("the effect of command {1} is unknown: log its key, its value, and one of the types {2}"),
+        the_text(names_text(&verdict->history->uuids, command)), the_text(buffer_text(&types)));
+    buffer_free(&types);
 }
 
 const char *verdict_sign(const struct verdict *verdict)
@@ -63,7 +69,7 @@ void verdict_doubt_lost_link(struct verdict *verdict, const struct lost_link *li
 {
     verdict_doubt_that(verdict,
                        lost_link_is_from_broker(link)
-                           ? _("{1} stopped while it was cut off from its broker, so the logs prove no loss")
-                           : _("{1} stopped while it was cut off from its peers, so the logs prove no loss"),
+                           ? _("{1} stopped while its link to the broker was down, so the logs prove no loss")
+                           : _("{1} stopped while its link to a peer was down, so the logs prove no loss"),
                        the_process(link->process));
 }

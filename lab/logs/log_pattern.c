@@ -55,7 +55,7 @@ static int add_pattern(struct log_patterns *patterns, const char *text, size_t l
     if (compiled == NULL) {
         char why[120];
         pcre2_get_error_message(code, (PCRE2_UCHAR *)why, sizeof why);
-        return error_set(error, ERROR_CONFIG, "--lines: the pattern is wrong at character %zu: %s", at + 1,
+        return error_set(error, ERROR_CONFIG, "--lines: the pattern is invalid at character %zu: %s", at + 1,
                          why);
     }
     pcre2_jit_compile(compiled, PCRE2_JIT_COMPLETE); /* on failure PCRE2 interprets the pattern */

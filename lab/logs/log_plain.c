@@ -145,7 +145,7 @@ struct spread_value {
     bool escaped;
 };
 
-/* Returns true if the value ends here. A line break inside a string means that the line was cut. */
+/* Returns true if the value ends here. A line break inside a string means that the line was truncated. */
 static bool take_character(struct spread_value *value, char c)
 {
     if (value->quote != '\0' && c == '\n') {
@@ -189,7 +189,7 @@ static void put_values(struct conversion *log)
         }
         line += c == '\n';
     }
-    if (value.depth > 0) { /* the reader will report it as cut */
+    if (value.depth > 0) { /* the reader will report it as truncated */
         put_line(log, buffer_text(&value.text), value.number);
     }
     buffer_free(&value.text);
@@ -381,11 +381,10 @@ static void unpack(struct conversion *log)
     }
     gzerror(log->in, &status);
     if (length > 0) {
-        log->code =
-            error_set(log->error, ERROR_FILE, "%s: unpacked it is larger than %d GiB, which is the limit",
-                      log->path, (int)(UNPACKED_MAX >> 30));
+        log->code = error_set(log->error, ERROR_FILE, "%s: its uncompressed size exceeds the limit of %d GiB",
+                              log->path, (int)(UNPACKED_MAX >> 30));
     } else if (status != Z_OK) {
-        log->code = error_set(log->error, ERROR_FILE, "%s: the gzip file is damaged or cut", log->path);
+        log->code = error_set(log->error, ERROR_FILE, "%s: the gzip file is damaged or truncated", log->path);
     }
 }
 
@@ -472,16 +471,16 @@ static void refuse_binary(struct conversion *log)
         const char *bytes;
         size_t at;
         const char *what;
-    } kinds[] = {{"PK\x03\x04", 0, N_("it is a ZIP archive, or a document of an office program")},
+    } kinds[] = {{"PK\x03\x04", 0, N_("it is a ZIP archive, or an office document")},
                  {"ustar", 257, N_("it is a tar archive")},
-                 {"\xFD\x37zXZ", 0, N_("it is packed with xz")},
-                 {"\x28\xB5\x2F\xFD", 0, N_("it is packed with zstd")},
-                 {"BZh", 0, N_("it is packed with bzip2")},
+                 {"\xFD\x37zXZ", 0, N_("it is compressed with xz")},
+                 {"\x28\xB5\x2F\xFD", 0, N_("it is compressed with zstd")},
+                 {"BZh", 0, N_("it is compressed with bzip2")},
                  {"7z\xBC\xAF", 0, N_("it is a 7z archive")},
                  {"%PDF", 0, N_("it is a PDF document")},
-                 {"{\\rtf", 0, N_("it is a document in rich text")},
-                 {"SQLite format 3", 0, N_("it is a database of SQLite")},
-                 {"LPKSHHRH", 0, N_("it is a journal of systemd, which journalctl -o json --file reads")}};
+                 {"{\\rtf", 0, N_("it is a rich text document")},
+                 {"SQLite format 3", 0, N_("it is an SQLite database")},
+                 {"LPKSHHRH", 0, N_("it is a systemd journal: export it with journalctl -o json --file")}};
 
     for (size_t i = 0; log->code == 0 && i < COUNT_OF(kinds); i++) {
         size_t length = strlen(kinds[i].bytes);

@@ -72,10 +72,7 @@ void run_warn_of_old_program(const struct run_options *options)
         }
     }
     if (source != NULL) {
-        fprintf(stderr,
-                _("lab: %s is newer than the program that ran: that was built before it. Does `make all` "
-                  "succeed?\n"),
-                source);
+        fprintf(stderr, _("lab: %s has changed since the program was built: run make all\n"), source);
     }
     globfree(&found);
     buffer_free(&list);

@@ -171,7 +171,7 @@ static int check_partitions(const struct schedule *schedule, struct error *error
         while (schedule_next_name(&rest, name, sizeof name)) {
             if (only_forwards(name)) {
                 return error_set(error, ERROR_CONFIG,
-                                 "--%s: %s only forwards messages: cut off a member that uses it",
+                                 "--%s: %s only forwards messages: isolate a member that uses it",
                                  schedule_action_name(event->action), name);
             }
         }

@@ -60,8 +60,8 @@ int schedule_read_time(const char *option, const char *text, uint32_t *ms, struc
 {
     if (!read_time(text_of(text), 0, ms)) {
         return error_set(error, ERROR_CONFIG,
-                         "--%s is \"%.60s\": a time as in 3s, 1.5s or 500ms is allowed, up to a day", option,
-                         text);
+                         "--%s must be a time of up to a day, such as 3s, 1.5s or 500ms, not \"%.60s\"",
+                         option, text);
     }
     return 0;
 }
@@ -122,11 +122,11 @@ int schedule_add_asked(struct schedule *schedule, enum schedule_action action, c
     }
     if (action == SCHEDULE_KILL) {
         return error_set(error, ERROR_CONFIG,
-                         "--kill is \"%.60s\": a member and a time are expected, as in node2@5s", text);
+                         "--kill must be a member and a time, such as node2@5s, not \"%.60s\"", text);
     }
     if (!read_period(rest, &event.at_ms, &end_ms)) {
         return error_set(error, ERROR_CONFIG,
-                         "--%s is \"%.60s\": a member and two times are expected, as in node2@2s-4s",
+                         "--%s must be a member and two times, such as node2@2s-4s, not \"%.60s\"",
                          schedule_action_name(action), text);
     }
     if (add(schedule, &event, error) != 0) {
@@ -295,13 +295,13 @@ static bool is_possible(enum schedule_action action, bool dead, bool held)
 static const char *describe_state(enum schedule_action action, bool dead, bool held)
 {
     if (is_about_network(action)) {
-        return held ? N_("the network is already partitioned then")
-                    : N_("the network is not partitioned then");
+        return held ? N_("the network is already partitioned at that time")
+                    : N_("the network is not partitioned at that time");
     }
     if (dead) {
-        return N_("it is dead then");
+        return N_("it is down at that time");
     }
-    return held ? N_("it is paused then") : N_("it is running then");
+    return held ? N_("it is paused at that time") : N_("it is running at that time");
 }
 
 /* Checks that an event is possible after the earlier ones. There is at most one partition at a time. */

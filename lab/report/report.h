@@ -37,6 +37,10 @@ static inline void report_free(struct report *report)
  * diverge. */
 void report_text(const struct report *report, FILE *out, bool colour);
 
+/* Prints the verdicts, what the replicas did, and the counterexample that explains the most, on one screen.
+ * `out` must be a terminal. The screen ends with the lines of `footer`. */
+void report_screen(const struct report *report, FILE *out, bool colour, struct text footer);
+
 /* Prints the counterexample of one violated guarantee of `page->report`. */
 struct page;
 void report_print_counterexample(struct page *page, enum guarantee guarantee);

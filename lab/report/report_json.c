@@ -80,6 +80,41 @@ static cJSON *describe_clients(const struct clients_summary *clients)
     return object;
 }
 
+static void add_intervention(cJSON *interventions, const struct history *history,
+                             const struct intervention *intervention)
+{
+    const struct event *event = &history->events[intervention->event];
+    cJSON *object = document_add(interventions, NULL, cJSON_CreateObject());
+    char time[CLOCK_TEXT_LENGTH + 1];
+
+    clock_format(event->wall_us, time);
+    cJSON_AddStringToObject(object, "ts", time);
+    cJSON_AddStringToObject(object, "event", event_kind_name(event->kind));
+    document_add_text(object, "target", history_text(history, event->target));
+    if (intervention->too_late) {
+        cJSON_AddTrueToObject(object, "too_late");
+    }
+}
+
+static void add_outage(cJSON *document, const struct report *report)
+{
+    const struct history *history = &report->history;
+    const struct outage *outage = &report->judgement.clients.outage;
+
+    document_add_unsigned(document, "given_up", history->given_up);
+    if (outage->count == 0) {
+        cJSON_AddNullToObject(document, "outage");
+        return;
+    }
+    cJSON *object = cJSON_AddObjectToObject(document, "outage");
+    cJSON *faults = cJSON_AddArrayToObject(object, "after");
+    for (size_t i = 0; i < outage->count; i++) {
+        add_intervention(faults, history, &history->interventions[outage->first + i]);
+    }
+    document_add_unsigned(object, "failed", outage->failed);
+    document_add_unsigned(object, "unapplied", outage->unapplied);
+}
+
 static void add_history(cJSON *document, const struct history *history)
 {
     cJSON *lives = cJSON_AddObjectToObject(document, "lives");
@@ -92,17 +127,7 @@ static void add_history(cJSON *document, const struct history *history)
         }
     }
     for (size_t i = 0; i < history->intervention_count; i++) {
-        const struct intervention *intervention = &history->interventions[i];
-        const struct event *event = &history->events[intervention->event];
-        cJSON *object = document_add(interventions, NULL, cJSON_CreateObject());
-        char time[CLOCK_TEXT_LENGTH + 1];
-        clock_format(event->wall_us, time);
-        cJSON_AddStringToObject(object, "ts", time);
-        cJSON_AddStringToObject(object, "event", event_kind_name(event->kind));
-        document_add_text(object, "target", history_text(history, event->target));
-        if (intervention->too_late) {
-            cJSON_AddTrueToObject(object, "too_late");
-        }
+        add_intervention(interventions, history, &history->interventions[i]);
     }
     for (size_t i = 0; i < history->problem_count; i++) {
         document_add_text(problems, NULL, text_of(history->problems[i].text));
@@ -146,6 +171,7 @@ cJSON *report_document(const struct report *report)
     }
     cJSON_AddBoolToObject(document, "running", report->history.running);
     add_left_out(document, &report->history);
+    add_outage(document, report);
     return document;
 }
 

@@ -2,8 +2,8 @@
 #include "common/base/words.h"
 #include "common/system/clock.h"
 #include "lab/history/sentence.h"
-#include "lab/report/columns.h"
 #include "lab/report/luck.h"
+#include "lab/report/report_parts.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -11,16 +11,9 @@
 #define PLACE_WIDTH         16
 #define PLACE_MAX           80
 #define UUID_SHOWN          8
-#define ORDER_ROWS_BEFORE   2 /* rows around the first difference */
-#define ORDER_ROWS_AFTER    4
-#define DIFFERENCES_SHOWN   12
-#define REPLICAS_SHOWN      5
-#define CELL_MAX            24 /* columns */
-#define CELL_MIN            8
-#define CELL_GAP            2
 #define TABLE_INDENT        6
-#define STEPS_SHOWN         8 /* of each replica, in a short run */
 #define INTERVENTIONS_SHOWN 8
+#define INTERVENTIONS_BRIEF 2
 #define NODE_WIDTH          8
 #define DATE_LENGTH         11 /* of "2000-01-01T", which precedes the time of day */
 
@@ -41,7 +34,7 @@ static void describe_number(struct buffer *out, const char *name, int64_t number
 }
 
 /* Appends the short form of a line: time, node, event and details. */
-static void describe_event(struct buffer *out, const struct history *history, uint32_t number)
+static void describe_event(struct buffer *out, const struct history *history, uint32_t number, bool with_time)
 {
     static const char *const statuses[] = {N_("ok"), N_("error"), N_("unknown")};
     const struct event *event = &history->events[number];
@@ -50,7 +43,7 @@ static void describe_event(struct buffer *out, const struct history *history, ui
     char time[CLOCK_TEXT_LENGTH + 1];
 
     clock_format(event->wall_us, time);
-    if (!history->untimed || event->wall_us != 0) {
+    if (with_time && (!history->untimed || event->wall_us != 0)) {
         buffer_add_format(out, "%.15s  ", time + DATE_LENGTH);
     }
     int node_bytes = (int)(NODE_WIDTH + node.length - text_width(node)); /* printf pads by bytes */
@@ -74,14 +67,14 @@ static void describe_event(struct buffer *out, const struct history *history, ui
     describe_number(out, "ordem_local", event->ordem_local);
 }
 
-static void print_evidence(struct page *page, uint32_t number, size_t place_width)
+static void print_evidence(struct page *page, uint32_t number, size_t place_width, bool with_time)
 {
     const struct event *event = &page->report->history.events[number];
     char place[PLACE_MAX];
 
     write_place(page, event, place);
     buffer_clear(&page->scratch);
-    describe_event(&page->scratch, &page->report->history, number);
+    describe_event(&page->scratch, &page->report->history, number, with_time);
     page_set_style(page, STYLE_FAINT);
     fputs("      ", page->out);
     page_print_padded(page, place, place_width);
@@ -104,6 +97,19 @@ static void print_evidence(struct page *page, uint32_t number, size_t place_widt
 
 /* ---- counterexamples ---- */
 
+/* On a narrow terminal, the lines omit their times rather than wrap. */
+static bool has_room_for_times(struct page *page, const struct verdict *verdict, size_t place_width)
+{
+    for (size_t i = 0; page->width > 0 && i < verdict->evidence_count; i++) {
+        buffer_clear(&page->scratch);
+        describe_event(&page->scratch, &page->report->history, verdict->evidence[i], true);
+        if (TABLE_INDENT + place_width + 1 + text_width(buffer_text(&page->scratch)) >= page->width) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void report_print_counterexample(struct page *page, enum guarantee guarantee)
 {
     const struct verdict *verdict = &page->report->judgement.verdicts[guarantee];
@@ -115,206 +121,10 @@ void report_print_counterexample(struct page *page, enum guarantee guarantee)
         write_place(page, &page->report->history.events[verdict->evidence[i]], place);
         width = MAX(width, text_width(text_of(place)));
     }
+    bool with_time = has_room_for_times(page, verdict, width);
     for (size_t i = 0; i < verdict->evidence_count; i++) {
-        print_evidence(page, verdict->evidence[i], width);
+        print_evidence(page, verdict->evidence[i], width, with_time);
     }
-}
-
-/* ---- tables with a column for each replica ---- */
-
-/* Returns the greatest width at which `count` cells fit beside the `used` columns. */
-static size_t fit_cells(const struct page *page, size_t used, size_t count)
-{
-    if (page->width == 0) {
-        return CELL_MAX;
-    }
-    size_t free_columns = page->width > used + 1 ? page->width - used - 1 : 0;
-    size_t width = MAX(free_columns / count, CELL_MIN + CELL_GAP) - CELL_GAP;
-    return MIN(width, CELL_MAX);
-}
-
-/* The first column names the rows. */
-struct table {
-    struct column columns[1 + REPLICAS_SHOWN];
-    size_t replicas;
-};
-
-static void table_begin(struct table *table, const struct report *report, const char *margin,
-                        const char *corner)
-{
-    *table = (struct table){.columns[0].margin = margin,
-                            .replicas = MIN(REPLICAS_SHOWN, report->judgement.replica_count)};
-    column_add(&table->columns[0], STYLE_PLAIN, text_of(corner));
-    for (size_t r = 0; r < table->replicas; r++) {
-        struct column *column = &table->columns[1 + r];
-        column->margin = "  ";
-        column_add(column, STYLE_STRONG,
-                   history_process_name(&report->history, report->judgement.replicas[r]));
-    }
-}
-
-static void table_print(const struct page *page, struct table *table, const char *heading)
-{
-    struct column *first = &table->columns[0];
-
-    column_fit(first, 0, fit_cells(page, strlen(first->margin), 1 + table->replicas));
-    size_t most = fit_cells(page, strlen(first->margin) + first->width, table->replicas);
-    for (size_t r = 0; r < table->replicas; r++) {
-        column_fit(&table->columns[1 + r], CELL_MIN, most);
-    }
-    page_print_heading(page, heading);
-    columns_print(page, table->columns, 1 + table->replicas);
-}
-
-static struct text final_value(const struct history *history, uint32_t last_set)
-{
-    uint32_t value = history_value_at(history, last_set);
-
-    if (value != NAMES_NONE) {
-        return history_text(history, value);
-    }
-    return text_of(_("not set"));
-}
-
-static void print_differences(const struct page *page)
-{
-    const struct history *history = &page->report->history;
-    const struct judgement *judgement = &page->report->judgement;
-    size_t shown = MIN(DIFFERENCES_SHOWN, judgement->difference_count);
-    struct table table;
-
-    table_begin(&table, page->report, "      ", _("key"));
-    for (size_t d = 0; d < shown; d++) {
-        const struct difference *difference = &judgement->differences[d];
-        column_add(&table.columns[0], STYLE_PLAIN, history_text(history, difference->key));
-        for (size_t r = 0; r < table.replicas; r++) {
-            struct text value = final_value(history, difference->last_set[r]);
-            bool same = text_equal(value, final_value(history, difference->last_set[0]));
-            column_add(&table.columns[1 + r], same ? STYLE_PLAIN : STYLE_BAD, value);
-        }
-    }
-    table_print(page, &table, _("Keys that end differently"));
-    if (shown < judgement->difference_count) {
-        fprintf(page->out, _("      … and %zu more\n"), judgement->difference_count - shown);
-    }
-}
-
-/* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were
- * read. It reads only the first life, because the positions in later lives cannot be compared between
- * replicas. */
-static uint32_t next_command(const struct report *report, size_t replica, size_t *next)
-{
-    const struct life *life = &report->history.processes[report->judgement.replicas[replica]].lives[0];
-
-    while (*next < life->event_count) {
-        const struct event *event = &report->history.events[life->events[(*next)++]];
-        if (event->kind == EVENT_DELIVER) {
-            return event->command;
-        }
-    }
-    return HISTORY_NONE;
-}
-
-/* The first place, from 1, at which two replicas delivered different commands; 0 if there is none. */
-static size_t find_divergence(const struct report *report)
-{
-    size_t divergence = 0;
-
-    for (size_t r = 1; r < report->judgement.replica_count; r++) {
-        size_t next[2] = {0, 0};
-        for (size_t place = 1; divergence == 0 || place < divergence; place++) {
-            uint32_t one = next_command(report, 0, &next[0]);
-            uint32_t other = next_command(report, r, &next[1]);
-            if (one == HISTORY_NONE || other == HISTORY_NONE) {
-                break;
-            }
-            if (one != other) {
-                divergence = place;
-            }
-        }
-    }
-    return divergence;
-}
-
-static void print_orders(struct page *page, size_t divergence)
-{
-    size_t next[REPLICAS_SHOWN] = {0};
-    uint32_t commands[REPLICAS_SHOWN] = {0};
-    struct table table;
-
-    table_begin(&table, page->report, "    ", STRING_OF("  %s", _("place")));
-    for (size_t place = 1; place <= divergence + ORDER_ROWS_AFTER; place++) {
-        bool has_command = false;
-        for (size_t r = 0; r < table.replicas; r++) {
-            commands[r] = next_command(page->report, r, &next[r]);
-            has_command |= commands[r] != HISTORY_NONE;
-        }
-        if (!has_command && place > divergence) {
-            break;
-        }
-        if (place + ORDER_ROWS_BEFORE < divergence) {
-            continue;
-        }
-        column_add(&table.columns[0], STYLE_PLAIN,
-                   text_of(STRING_OF("%s %5zu", place == divergence ? "→" : " ", place)));
-        for (size_t r = 0; r < table.replicas; r++) {
-            buffer_clear(&page->scratch);
-            if (commands[r] != HISTORY_NONE) {
-                describe_command(&page->scratch, &page->report->history, commands[r]);
-            }
-            column_add(&table.columns[1 + r], commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
-                       text_of(buffer_string(&page->scratch)));
-        }
-    }
-    table_print(page, &table, _("Where the delivery orders diverge"));
-}
-
-/* True if one table can show all that the replicas of a store did. A restart would need an explanation. */
-static bool is_short_run(const struct report *report)
-{
-    const struct judgement *judgement = &report->judgement;
-    bool is_store = judgement->first == GUARANTEE_DELIVERY && report->history.about_commands;
-
-    if (!is_store || judgement->deliveries == 0 || judgement->replica_count < 2 ||
-        judgement->replica_count > REPLICAS_SHOWN) {
-        return false;
-    }
-    for (size_t r = 0; r < judgement->replica_count; r++) {
-        const struct process *process = &report->history.processes[judgement->replicas[r]];
-        size_t steps = 0;
-        for (size_t i = 0; i < process->event_count && steps <= STEPS_SHOWN; i++) {
-            steps += event_is_step(&report->history, process->events[i]);
-        }
-        if (steps > STEPS_SHOWN || process->life_count > 1) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Returns false, and prints nothing, if the page is too narrow for whole steps. */
-static bool print_steps(const struct page *page)
-{
-    const struct history *history = &page->report->history;
-    struct table table;
-
-    table_begin(&table, page->report, "    ", "");
-    size_t room = fit_cells(page, strlen(table.columns[0].margin), table.replicas);
-    for (size_t r = 0; r < table.replicas; r++) {
-        const struct process *process = &history->processes[page->report->judgement.replicas[r]];
-        struct column *column = &table.columns[1 + r];
-        for (size_t i = 0; i < process->event_count; i++) {
-            if (event_is_step(history, process->events[i])) {
-                column_add_step(column, history, process->events[i]);
-            }
-        }
-        column_fit(column, 0, SIZE_MAX);
-        if (column->width > room) {
-            return false;
-        }
-    }
-    table_print(page, &table, _("What each replica did"));
-    return true;
 }
 
 /* ---- summary ---- */
@@ -325,7 +135,7 @@ static void print_scratch(const struct page *page)
     fputc('\n', page->out);
 }
 
-static void print_clients(struct page *page)
+static void print_clients(struct page *page, bool is_brief)
 {
     const struct clients_summary *clients = &page->report->judgement.clients;
     struct buffer *line = &page->scratch;
@@ -342,7 +152,7 @@ static void print_clients(struct page *page)
     buffer_add_format(line, ngettext(", %" PRIu64 " error", ", %" PRIu64 " errors", clients->errors),
                       clients->errors);
     buffer_add_format(line, _(", %" PRIu64 " unknown"), clients->unknown);
-    if (clients->p50_us >= 0) {
+    if (clients->p50_us >= 0 && !is_brief) {
         char p50[WORDS_NUMBER_MAX];
         char p99[WORDS_NUMBER_MAX];
         buffer_add_format(line, _("; ok after %s ms (p50), %s ms (p99)"),
@@ -364,17 +174,17 @@ static void print_time(const struct page *page, uint32_t event)
 }
 
 /* Prints a line such as "06:14:26.708732  kill node2" for each event of the lab. */
-static void print_interventions(struct page *page)
+static void print_interventions(struct page *page, size_t most)
 {
     const struct history *history = &page->report->history;
-    size_t shown = MIN(INTERVENTIONS_SHOWN, history->intervention_count);
+    size_t shown = MIN(most, history->intervention_count);
 
     for (size_t i = 0; i < shown; i++) {
         uint32_t event = history->interventions[i].event;
         buffer_clear(&page->scratch);
         describe_intervention(&page->scratch, history, event);
         if (history->interventions[i].too_late) {
-            buffer_add_string(&page->scratch, _(": too late, all commands had finished"));
+            buffer_add_string(&page->scratch, _(": too late, after the last command"));
         }
         print_time(page, event);
         fprintf(page->out, "%s %.*s\n", event_kind_name(history->events[event].kind),
@@ -390,11 +200,14 @@ static void print_silence(struct page *page)
     const struct silence *silence = &page->report->judgement.clients.silence;
     double ms = (double)silence->longest_us / 1000;
 
+    if (page->report->judgement.clients.outage.count > 0) {
+        return; /* the end of the run decided how long the silence lasted */
+    }
     if (silence->after != HISTORY_NONE) {
         print_time(page, silence->after);
-        fprintf(page->out, _("the longest time without an answer: %.0f ms\n"), ms);
+        fprintf(page->out, _("end of the longest time without an ok: %.0f ms\n"), ms);
     } else if (silence->longest_us >= 0) {
-        fprintf(page->out, _("  the longest time without an answer: %.0f ms, to the end\n"), ms);
+        fprintf(page->out, _("  the longest time without an ok: %.0f ms, to the end\n"), ms);
     }
 }
 
@@ -417,7 +230,7 @@ static void print_left_out(struct page *page)
     }
 }
 
-static void print_summary(struct page *page)
+static void print_counts(struct page *page)
 {
     const struct judgement *judgement = &page->report->judgement;
     struct buffer *line = &page->scratch;
@@ -442,38 +255,62 @@ static void print_summary(struct page *page)
                           judgement->deliveries);
     }
     buffer_add_string(line, page->report->history.running ? _("; still running (no stop event)") : "");
-    fputc('\n', page->out);
     print_scratch(page);
-    print_left_out(page);
-    print_clients(page);
-    print_interventions(page);
-    print_silence(page);
-    fputc('\n', page->out);
 }
 
-static void print_problems(struct page *page)
+void report_print_outage(struct page *page)
+{
+    buffer_clear(&page->scratch);
+    if (outage_describe(&page->report->history, &page->report->judgement.clients.outage, &page->scratch)) {
+        page_print(page, STYLE_BAD, "  ! ");
+        page_set_style(page, STYLE_STRONG);
+        page_print_line(page, buffer_text(&page->scratch), 4, 4);
+        page_set_style(page, STYLE_PLAIN);
+        fputs("\n\n", page->out);
+    }
+}
+
+void report_print_summary(struct page *page, bool is_brief)
+{
+    print_counts(page);
+    print_left_out(page);
+    print_clients(page, is_brief);
+    print_interventions(page, is_brief ? INTERVENTIONS_BRIEF : INTERVENTIONS_SHOWN);
+    print_silence(page);
+}
+
+void report_print_problems(struct page *page, size_t most)
 {
     const struct history *history = &page->report->history;
+    size_t shown = MIN(most, history->problem_count);
+    uint64_t further = history->further_problems + history->problem_count - shown;
 
-    for (size_t i = 0; i < history->problem_count; i++) {
+    for (size_t i = 0; i < shown; i++) {
         page_print(page, STYLE_DOUBT, "  ! ");
         page_print_line(page, text_of(history->problems[i].text), 4, 4);
         fputc('\n', page->out);
     }
-    if (history->further_problems > 0) {
-        fprintf(page->out, _("  ! and %" PRIu64 " more of the kind\n"), history->further_problems);
+    if (further > 0) {
+        fprintf(page->out, _("  ! and %" PRIu64 " more like these\n"), further);
     }
-    if (history->problem_count > 0) {
+    if (shown > 0) {
         fputc('\n', page->out);
     }
 }
 
 /* ---- verdicts ---- */
 
-static void print_verdicts(struct page *page)
+enum style report_style_of(const struct report *report, enum guarantee guarantee)
 {
     static const enum style styles[] = {
         [OUTCOME_HOLDS] = STYLE_GOOD, [OUTCOME_VIOLATED] = STYLE_BAD, [OUTCOME_UNKNOWN] = STYLE_DOUBT};
+    const struct verdict *verdict = &report->judgement.verdicts[guarantee];
+
+    return verdict->so_far || luck_remark(report, guarantee) != NULL ? STYLE_DOUBT : styles[verdict->outcome];
+}
+
+void report_print_verdicts(struct page *page)
+{
     const struct judgement *judgement = &page->report->judgement;
     size_t sign_end = page->report->history.running ? 5 : 3; /* the column after the sign */
     size_t width = 0;                                        /* the longest title, plus a space */
@@ -490,8 +327,7 @@ static void print_verdicts(struct page *page)
         }
         page_print_padded(page, "", sign_end - text_width(text_of(verdict_sign(verdict))));
         const char *luck = luck_remark(page->report, g);
-        bool is_doubtful = verdict->so_far || luck != NULL;
-        page_print(page, is_doubtful ? STYLE_DOUBT : styles[verdict->outcome], verdict_sign(verdict));
+        page_print(page, report_style_of(page->report, g), verdict_sign(verdict));
         fputc(' ', page->out);
         page_print_padded(page, guarantee_title(g), width + 1);
         buffer_clear(&page->scratch);
@@ -510,7 +346,6 @@ static void print_verdicts(struct page *page)
 static void print_proofs(struct page *page)
 {
     const struct judgement *judgement = &page->report->judgement;
-    size_t divergence = judgement->verdicts[GUARANTEE_TOTAL].count > 0 ? find_divergence(page->report) : 0;
 
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         if (judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
@@ -518,13 +353,7 @@ static void print_proofs(struct page *page)
             report_print_counterexample(page, g);
         }
     }
-    if (judgement->difference_count > 0) {
-        print_differences(page);
-    }
-    bool has_shown_all = is_short_run(page->report) && print_steps(page);
-    if (divergence > 0 && !has_shown_all) {
-        print_orders(page, divergence);
-    }
+    report_print_tables(page);
 }
 
 void report_text(const struct report *report, FILE *out, bool colour)
@@ -536,9 +365,12 @@ void report_text(const struct report *report, FILE *out, bool colour)
     if (is_terminal) { /* the verdicts come last, so that they stay on the screen */
         print_proofs(&page);
     }
-    print_summary(&page);
-    print_problems(&page);
-    print_verdicts(&page);
+    fputc('\n', out);
+    report_print_outage(&page);
+    report_print_summary(&page, false);
+    fputc('\n', out);
+    report_print_problems(&page, HISTORY_PROBLEMS_MAX);
+    report_print_verdicts(&page);
     luck_print(&page, report, false, "\n");
     if (!is_terminal) {
         print_proofs(&page);

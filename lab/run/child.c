@@ -146,7 +146,7 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     if (status != 0) {
         uv_close((uv_handle_t *)&child->process, NULL);
         uv_close((uv_handle_t *)&child->input, NULL);
-        return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "%s cannot be started", words[0]);
+        return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "cannot start %s", words[0]);
     }
     child->running = true;
     return 0;
@@ -182,7 +182,7 @@ int child_command(int argc, char **argv)
     struct error error;
 
     if (argc < 3) {
-        fputs(_("lab: guard is for the lab itself\n"), stderr);
+        fputs(_("lab: guard is an internal command\n"), stderr);
         return EXIT_NOT_STARTED;
     }
     /* The parent may have died before the death signal was set. */
@@ -190,7 +190,7 @@ int child_command(int argc, char **argv)
         return EXIT_NOT_STARTED;
     }
     execvp(argv[2], argv + 2);
-    error_set_errno(&error, ERROR_PROCESS, errno, "%s cannot be started", argv[2]);
+    error_set_errno(&error, ERROR_PROCESS, errno, "cannot start %s", argv[2]);
     fprintf(stderr, "%s\n", error.words);
     return EXIT_NOT_STARTED;
 }

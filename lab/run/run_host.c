@@ -47,7 +47,7 @@ static void watch_broker(struct run_host *host)
         if (host->url == NULL) { /* a run that has not begun falls back on a private broker */
             start_broker(host, 1);
         } else {
-            error_set(&host->error, ERROR_PROCESS, "the kept RabbitMQ stopped during the run");
+            error_set(&host->error, ERROR_PROCESS, "the background RabbitMQ stopped during the run");
         }
     }
     if (host->broker.error.code != ERROR_NONE) {
@@ -130,7 +130,7 @@ void run_host_close(struct run_host *host)
     }
     uv_close((uv_handle_t *)&host->turn, NULL);
     if (host->lease.connection > 0 && host->lease.started_keeper && isatty(STDERR_FILENO)) {
-        fputs(_("RabbitMQ keeps running a while for the next run; lab broker --stop ends it.\n"), stderr);
+        fputs(_("RabbitMQ stays up for the next run; lab broker --stop stops it.\n"), stderr);
     }
     keeper_lease_close(&host->lease);
     broker_stop(&host->broker);

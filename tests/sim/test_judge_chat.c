@@ -174,7 +174,7 @@ static void servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one(void *
     made_deliver(&made, "server3", &other);
     made_complete(&made, "client2", &other, "ok", NULL);
     stop_all(&made);
-    made_expect_violated(&made, GUARANTEE_KEPT, "which server2 does not have in the end");
+    made_expect_violated(&made, GUARANTEE_KEPT, "but server2 ends without it");
     made_end(&made);
 }
 
@@ -393,7 +393,7 @@ static void an_unfenced_leader_loses_its_writes(void **state)
     reply(&made, "server1", &again);
     made_complete(&made, "client1", &again, "ok", NULL);
     stop_all(&made);
-    made_expect_violated(&made, GUARANTEE_KEPT, "client1 was told OK for");
+    made_expect_violated(&made, GUARANTEE_KEPT, "client1 got OK for");
     made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "in epoch 65, after server2 had acknowledged");
     made_end(&made);
 }
@@ -432,7 +432,7 @@ static void two_primaries_are_shown(void **state)
 
     two_servers_accept_writes(&made, false);
     made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "in epoch 65, after server2 had acknowledged");
-    made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "server1 was cut off from the others");
+    made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "a partition had isolated server1");
     made_end(&made);
 }
 

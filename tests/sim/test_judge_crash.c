@@ -54,7 +54,7 @@ static void a_restarted_node_must_deliver_what_was_queued_for_it(void **state)
         } else {
             made_expect_violated(&made, GUARANTEE_DELIVERY, "node3 was killed and started again");
             made_expect_violated(&made, GUARANTEE_CONVERGENCE,
-                                 "x ends as \"1\" at node1 and not set at node3");
+                                 "x ends as \"1\" at node1 and has no value at node3");
         }
         made_end(&made);
     }

@@ -51,8 +51,8 @@ static void an_installed_state_counts_as_its_commands(void **state)
         made_stop_all(&made);
         if (wrong) { /* y is missing */
             made_expect_violated(&made, GUARANTEE_CONVERGENCE,
-                                 "y ends as \"2\" at node1 and not set at node3");
-            made_expect_violated(&made, GUARANTEE_GAP_FREE, "the node left out number 2");
+                                 "y ends as \"2\" at node1 and has no value at node3");
+            made_expect_violated(&made, GUARANTEE_GAP_FREE, "the node skipped number 2");
         } else {
             made_expect_all(&made, OUTCOME_HOLDS);
         }

@@ -247,7 +247,7 @@ static void the_story_names_a_cause_only_if_a_line_proves_it(void **state)
     static const struct {
         const char *event; /* of node3, about the command that it lacks; NULL for none */
         const char *words;
-    } causes[] = {{NULL, "which node1 sent; no line says why"},
+    } causes[] = {{NULL, "which node1 sent; the logs do not show the cause"},
                   {"receive", ": the command arrived there, and was not applied"}};
     struct made_logs made;
 

@@ -124,7 +124,7 @@ static void the_first_number_is_the_lowest_in_any_log(void **state)
         made_deliver(&made, "node2", &b502);
         if (late) {
             made_expect_violated(&made, GUARANTEE_GAP_FREE,
-                                 "first: the node left out number 501, SET x=\"a\"");
+                                 "first: the node skipped number 501, SET x=\"a\"");
         } else {
             made_expect(&made, GUARANTEE_GAP_FREE, OUTCOME_HOLDS);
         }

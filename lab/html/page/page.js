@@ -28,6 +28,7 @@ class Page {
       this.header(),
       this.matrix === null ? "" : matrixSection(this, this.matrix),
       this.runChooser(),
+      ...outageNotes(this.shown),
       this.diagramSection(),
       sequenceSection(this.shown),
       guaranteeSection(this, this.shown),

@@ -52,6 +52,15 @@ function luckNote(run, namesRun) {
   return make("p", { className: "luck" }, name, run.luck.sentence, " ", make("code", {}, run.luck.command));
 }
 
+/* A group that has stopped violates no guarantee, so the page reports an outage before any verdict. */
+function outageNotes(runs) {
+  const note = (run) => {
+    const name = runs.length > 1 ? `${run.name}: ` : "";
+    return make("p", { className: "problems outage" }, make("strong", {}, logText(name + run.outage)));
+  };
+  return runs.filter((run) => run.outage).map(note);
+}
+
 /* All verdicts of a run in one line. */
 function verdictMarks(page, run) {
   const marks = run.verdicts.map((verdict) => {

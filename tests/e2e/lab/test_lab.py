@@ -168,7 +168,7 @@ def test_a_node_that_dies_is_named():
         ]
         os.kill(node2[0], signal.SIGKILL)
         _, err = process.communicate(timeout=LIMIT)
-        assert process.returncode == 2 and b"node2 ended before it was asked to (signal 9)" in err, err
+        assert process.returncode == 2 and b"node2 exited unexpectedly (signal 9)" in err, err
         assert alive(f"ORDEM_TEST={marker}") == []
 
 
@@ -238,7 +238,7 @@ def test_a_damaged_description_is_refused_in_one_line():
 
 def test_bad_options_are_refused_in_one_line():
     for arguments, words in [
-        (["run", "parte1", "--nodes", "0"], '--nodes is "0"'),
+        (["run", "parte1", "--nodes", "0"], '--nodes must be a whole number from 1 to 50, not "0"'),
         (["run", "parte1", "--delay", "fast"], '--delay is "fast"'),
         (["run", "parte1", "--loss", "1.5"], '--loss is "1.5"'),
         (["run", "parte1", "--seed", "x"], '--seed is "x"'),

@@ -126,7 +126,7 @@ def test_a_cut_that_makes_two_primaries_is_shown():
         assert run.status == 1 and run.outcomes()["one_primary"] == "violated", run.judgement["verdicts"]
         verdicts = run.judgement["verdicts"]
         story = verdicts["one_primary"]["story"]
-        assert f"{cut} was cut off from the others" in story, story
+        assert f"a partition had isolated {cut}" in story, story
         assert verdicts["identical_data"]["outcome"] == "holds", verdicts["identical_data"]
         for name in ("once", "clocks", "lamport"):
             assert verdicts[name]["outcome"] == "holds", verdicts[name]

@@ -192,7 +192,7 @@ def test_a_node_that_stops_while_it_is_cut_off_proves_no_loss():
     ):
         for verdict in judge_end(*run):
             assert verdict["outcome"] == "unknown", (run, verdict)
-            assert f"b stopped while it was cut off from its {words}" in verdict["finding"], (run, verdict)
+            assert f"b stopped while its link to {words} was down" in verdict["finding"], (run, verdict)
 
 
 def test_a_cut_explains_only_the_commands_that_needed_its_link():
@@ -259,7 +259,7 @@ def test_a_drill_that_ended_before_a_node_had_its_broker_again_shows_no_loss():
     assert found["status"] != 0 and "violated" not in {
         found[name]["outcome"] for name in ("delivery", "convergence")
     }
-    assert "node1 stopped while it was cut off from its broker" in found["delivery"]["finding"], found
+    assert "node1 stopped while its link to the broker was down" in found["delivery"]["finding"], found
 
 
 def test_a_node_that_is_still_joining_has_not_diverged():
@@ -326,7 +326,7 @@ def test_a_story_shows_every_link_and_no_unproven_cause():
     repeated = f"{both}; b deliver a1; b deliver a2; b deliver a1"
     assert 'b delivered SET x="a1" a second time' in story(repeated, "convergence")
     lost_and_repeated = f'{both}; b deliver a1; b fault a2 fault="loss" delay_ms=200'
-    assert "no line says why" in story(lost_and_repeated, "delivery")
+    assert "the logs do not show the cause" in story(lost_and_repeated, "delivery")
 
 
 def test_a_delay_that_outlasts_its_node_is_cited():
@@ -557,7 +557,7 @@ def test_an_altered_command_counts_once_however_many_lines_show_it():
     sent = "a start; b start; c start; a send a1; a deliver a1; "
     altered = 'b receive a1 value="z"; b deliver a1 value="z"; c deliver a1 value="z"; '
     found = judge(text=log(sent + altered + "a stop; b stop; c stop"))["no_creation"]
-    assert found["finding"] == "1 command was delivered unsent or altered", found
+    assert found["finding"] == "1 command was altered, or delivered without being sent", found
 
 
 def test_a_discarded_command_with_the_id_of_another_is_named_so():

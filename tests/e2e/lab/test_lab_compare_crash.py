@@ -173,7 +173,7 @@ def test_a_state_that_lacks_a_command_is_a_gap():
         gap = judgement["verdicts"]["gap_free_seq"]
         assert status == 1 and gap["outcome"] == "violated" and gap["count"] == 1
         assert "node3 delivered number 5" in gap["story"], gap
-        assert "the node left out number 4" in gap["story"], gap
+        assert "the node skipped number 4" in gap["story"], gap
         found = [json.loads(line["text"])["event"] for line in gap["evidence"]]
         assert found == ["recover", "deliver", "deliver"]
 
@@ -219,7 +219,7 @@ def test_a_line_that_a_kill_cut_is_no_damage():
         with open(path, "w", encoding="utf-8") as file:  # a cut line in another place is damage
             file.writelines(lines[: restart + 3] + [torn + "\n"] + lines[restart + 3 :])
         status, judgement = run.compare()
-        assert status == 2 and "1 damaged or cut line" in judgement["problems"][0], judgement["problems"]
+        assert status == 2 and "1 damaged or truncated line" in judgement["problems"][0], judgement["problems"]
 
 
 def test_a_log_may_end_within_a_line_only_if_its_node_was_killed():

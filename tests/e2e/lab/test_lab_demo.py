@@ -233,7 +233,7 @@ def check_piped(out, err, path):
     words = " ".join(out.split())
     assert err == "" and "\x1b" not in out, (err, out)
     assert re.search(r"^total order +✗ [12]/2 +[?·]$", out, re.M) and "parte2: not built" in out, out
-    assert re.search(r"\? parte3, [^✗?]*ended before it was asked to", words) and "✗ parte1" not in out, out
+    assert re.search(r"\? parte3, [^✗?]*exited unexpectedly", words) and "✗ parte1" not in out, out
     assert "Not measured: parte3 (10 cells). A run failed" in words, out
     assert f"{path}/piped/report.html\n" in out and "docs/lesson.html" in out, out
     assert os.path.getsize(f"{path}/piped/report.html") > 10000
@@ -404,7 +404,7 @@ def test_ctrl_c_ends_all_runs_and_the_broker():
 
 def test_bad_options_of_the_demo_are_refused():
     for arguments, words in [
-        (["--seeds", "0"], '--seeds is "0"'),
+        (["--seeds", "0"], "--seeds must be a whole number"),
         (["--seeds", "99"], "--seeds"),
         (["parte5"], 'cannot show "parte5"'),
         (["--out", "/proc/nowhere"], "--out"),

@@ -173,7 +173,7 @@ def test_a_part_that_crashes_gets_no_verdict():
         done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT)
     first, second = halves(done.stdout)
     assert done.returncode == 2 and DIFFER in first and "? no result" in second, done
-    assert "ended before it was asked to" in done.stdout and "gains" not in done.stdout, done
+    assert "exited unexpectedly" in done.stdout and "gains" not in done.stdout, done
 
 
 def long_the_introduction_stays_on_the_screen_while_the_table_is_measured():

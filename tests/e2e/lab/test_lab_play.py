@@ -255,7 +255,7 @@ def long_the_experiment_of_parte2_makes_the_replicas_disagree():
 def long_the_experiment_of_parte3_shows_a_command_that_is_held_back():
     output = type_experiment("parte3", AMQP_URL=shared_broker().url)
     steps = ('node3 +hold +SET x = "2"', 'node3 +deliver SET x = "1"', 'node3 +deliver SET x = "2"')
-    assert_in_order(output, *steps, r"\(✓\) total order", "all 3 replicas end equal")
+    assert_in_order(output, *steps, r"\(✓\) total order", "3 replicas end with the same data")
 
 
 def long_the_experiment_of_parte4_reads_a_stale_value():

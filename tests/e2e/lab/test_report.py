@@ -821,12 +821,12 @@ def test_unusable_logs_and_output_files_are_refused():
     full = os.path.join(folder(), "full.html")
     os.symlink("/dev/full", full)
     for arguments, words in (
-        ([empty], "no such file"),
+        ([empty], "holds no log"),
         ([nothing], "holds no line"),
         ([], "needs the logs"),
         ([diverging_run(), "--out", f"{nothing}/x.html"], "nothing.jsonl"),
         ([diverging_run(), "--out", full], "full.html: No space left"),
-        ([diverging_run(), empty], "no such file"),
+        ([diverging_run(), empty], "holds no log"),
     ):
         status, _, err = lab(
             "report", *arguments, *([] if "--out" in arguments else ["--out", out]), LANGUAGE="en"

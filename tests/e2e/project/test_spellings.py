@@ -53,7 +53,7 @@ def test_a_folder_names_its_part_for_the_lab():
         assert status == 0, out + errors
         assert json.loads(Path(folder, "run.json").read_text())["part"] == "parte1"
     for name in ("parte1-multi", "parte1-multicast/order.c"):
-        assert "cannot be run" in lab("run", name)[2]
+        assert "is not a part" in lab("run", name)[2]
 
 
 def test_a_folder_names_its_part_for_make():

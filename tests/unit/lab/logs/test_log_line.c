@@ -99,7 +99,7 @@ static void a_pattern_reads_any_program(void **state)
     log_patterns_free(patterns);
 
     assert_int_equal(log_patterns_read(&patterns, "(?<time>", &error), ERROR_CONFIG);
-    assert_non_null(strstr(error.text, "wrong at character"));
+    assert_non_null(strstr(error.text, "invalid at character"));
 }
 
 UNIT_MAIN(cmocka_unit_test(lines_of_the_original_systems_are_read),

@@ -210,7 +210,7 @@ static void partitions_must_not_overlap(void **state)
                              "heal node1,sequencer at 3000, partition node2 at 3000, heal node2 at 4000");
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PARTITION, "node3@3500ms-5s", &error), 0);
     assert_int_equal(complete(&schedule, &error), ERROR_CONFIG);
-    assert_non_null(strstr(error.text, "the network is already partitioned then"));
+    assert_non_null(strstr(error.text, "the network is already partitioned at that time"));
 
     for (size_t i = 0; i < COUNT_OF(bad); i++) {
         struct schedule fresh = {0};

@@ -1,0 +1,191 @@
+/* Finds out whether the service stopped for the rest of a run. A group that does nothing violates no safety
+ * guarantee, so the verdicts alone would hide that.
+ *
+ * Only writes show that the service works: a follower without its leader still answers reads. */
+#include "lab/judge/judge_parts.h"
+
+#define FAULTS_NAMED 3
+
+/* ---- requests ---- */
+
+static bool is_write(const struct history *history, const struct operation *operation)
+{
+    return !command_only_reads(history, operation->command);
+}
+
+/* A node may acknowledge a write as soon as the broker has it. The write is served once a replica applies it.
+ */
+static bool is_served(const struct judging *judging, const struct operation *operation)
+{
+    const struct history *history = judging->history;
+    bool shows_deliveries = history->trusted || (judging->judgement->deliveries > 0 && !history->incomplete);
+    bool is_unapplied = shows_deliveries && is_write(history, operation) &&
+                        history->commands[operation->command].delivery == HISTORY_NONE;
+
+    return operation->status == OPERATION_OK && !is_unapplied;
+}
+
+/* Returns when the last served write began, or 0. In a run without writes, reads take their place. */
+static int64_t find_last_service_us(const struct judging *judging)
+{
+    const struct history *history = judging->history;
+    bool has_writes = false;
+    int64_t last_us = 0;
+
+    for (size_t i = 0; i < history->operation_count; i++) {
+        has_writes |= is_write(history, &history->operations[i]);
+    }
+    for (size_t i = 0; i < history->operation_count; i++) {
+        const struct operation *operation = &history->operations[i];
+        if (is_served(judging, operation) && (is_write(history, operation) || !has_writes)) {
+            last_us = MAX(last_us, history_time(history, operation->invoke));
+        }
+    }
+    for (size_t c = 0; history->operation_count == 0 && c < history->command_count; c++) {
+        uint32_t delivery = history->commands[c].delivery; /* Parte 1 has no requests */
+        if (delivery != HISTORY_NONE) {
+            last_us = MAX(last_us, history_time(history, delivery));
+        }
+    }
+    return last_us;
+}
+
+/* Returns the first time after `from_us` at which a client began a request in vain or gave up, or INT64_MAX.
+ */
+static int64_t find_next_failure_us(const struct judging *judging, int64_t from_us)
+{
+    const struct history *history = judging->history;
+    int64_t first_us = INT64_MAX;
+
+    for (size_t i = 0; i < history->event_count; i++) {
+        const struct event *event = &history->events[i];
+        bool fails =
+            event->kind == EVENT_INVOKE && !is_served(judging, history_operation_of(history, event->command));
+        if ((fails || event->kind == EVENT_GIVE_UP) && event->wall_us > from_us) {
+            first_us = MIN(first_us, event->wall_us);
+        }
+    }
+    return first_us;
+}
+
+static void count_failures(const struct judging *judging, int64_t from_us, struct outage *outage)
+{
+    const struct history *history = judging->history;
+
+    for (size_t i = 0; i < history->operation_count; i++) {
+        const struct operation *operation = &history->operations[i];
+        bool ends_later =
+            operation->complete == HISTORY_NONE || history_time(history, operation->complete) > from_us;
+        if (ends_later && !is_served(judging, operation)) {
+            outage->failed += operation->status != OPERATION_OK;
+            outage->unapplied += operation->status == OPERATION_OK;
+        }
+    }
+}
+
+/* ---- the faults ---- */
+
+static const struct event *intervention_at(const struct history *history, size_t index)
+{
+    return &history->events[history->interventions[index].event];
+}
+
+/* The failure of an ordinary node affects only its own clients, as long as another node is up. */
+static bool can_stop_service(const struct history *history, size_t index)
+{
+    uint32_t target = history->interventions[index].process;
+    uint32_t role = target != HISTORY_NONE ? history->processes[target].role_name : NAMES_NONE;
+    bool is_ordinary =
+        history_has_datagrams(history) || text_is_one_of(history_text(history, role), "node follower");
+
+    for (uint32_t p = 0; is_ordinary && p < history->process_count; p++) {
+        if (p != target && process_is_up(&history->processes[p])) {
+            return false;
+        }
+    }
+    return event_begins_fault(intervention_at(history, index));
+}
+
+/* Returns the first fault from that time on that can stop the service, or the number of interventions. */
+static size_t find_fault_since(const struct history *history, int64_t from_us)
+{
+    size_t i = 0;
+
+    while (i < history->intervention_count &&
+           (intervention_at(history, i)->wall_us < from_us || !can_stop_service(history, i))) {
+        i++;
+    }
+    return i;
+}
+
+struct outage judging_find_outage(const struct judging *judging)
+{
+    const struct history *history = judging->history;
+
+    if (history->intervention_count == 0 || history->running || history->operations_unclear) {
+        return (struct outage){0};
+    }
+    int64_t served_us = find_last_service_us(judging);
+    /* A fault may take effect a moment after the lab's line about it. */
+    struct outage outage = {.first = find_fault_since(history, served_us - HISTORY_TRANSIT_US)};
+    if (outage.first == history->intervention_count) {
+        return (struct outage){0};
+    }
+    int64_t fault_us = intervention_at(history, outage.first)->wall_us;
+    int64_t failed_us = find_next_failure_us(judging, MAX(fault_us, served_us));
+    if (failed_us == INT64_MAX) {
+        return (struct outage){0};
+    }
+    for (size_t i = outage.first; i < history->intervention_count; i++) {
+        if (intervention_at(history, i)->wall_us > failed_us ||
+            !event_begins_fault(intervention_at(history, i))) {
+            break;
+        }
+        outage.count++;
+    }
+    count_failures(judging, MIN(fault_us, served_us), &outage);
+    return outage;
+}
+
+/* ---- the headline ---- */
+
+/* Appends "kill acceptor-1, kill acceptor-2". */
+static void describe_faults(const struct history *history, const struct outage *outage, struct buffer *out)
+{
+    for (size_t i = 0; i < MIN(outage->count, FAULTS_NAMED); i++) {
+        const struct event *fault = intervention_at(history, outage->first + i);
+        buffer_add_format(out, "%s%s ", i > 0 ? ", " : "", event_kind_name(fault->kind));
+        describe_name(out, history, fault->target);
+    }
+    buffer_add_string(out, outage->count > FAULTS_NAMED ? ", …" : "");
+}
+
+bool outage_describe(const struct history *history, const struct outage *outage, struct buffer *sentence)
+{
+    if (outage->count > 0) {
+        struct buffer faults = {0};
+        describe_faults(history, outage, &faults);
+        buffer_add_format(sentence, _("The service stopped after \"%s\"."), buffer_string(&faults));
+        buffer_free(&faults);
+    }
+    if (outage->unapplied > 0) {
+        buffer_add_format(sentence,
+                          ngettext(" %" PRIu64 " write was acknowledged, but never applied.",
+                                   " %" PRIu64 " writes were acknowledged, but never applied.",
+                                   outage->unapplied),
+                          outage->unapplied);
+    }
+    if (outage->failed > 0) {
+        buffer_add_format(sentence,
+                          ngettext(" %" PRIu64 " request failed or got no answer.",
+                                   " %" PRIu64 " requests failed or got no answer.", outage->failed),
+                          outage->failed);
+    }
+    if (history->given_up > 0) {
+        uint64_t sent = history->operation_count > 0 ? history->operation_count : history->command_count;
+        buffer_add_string(sentence, outage->count > 0 ? " " : "");
+        buffer_add_format(sentence, _("The clients gave up %" PRIu64 " of their %" PRIu64 " commands."),
+                          history->given_up, history->given_up + sent);
+    }
+    return outage->count > 0 || history->given_up > 0;
+}

@@ -1,0 +1,32 @@
+/* The sections that the whole text of a judgement and its single screen share. Each prints `page->report`. */
+#ifndef ORDEM_REPORT_PARTS_H
+#define ORDEM_REPORT_PARTS_H
+
+#include "lab/report/report_page.h"
+
+/* ---- report_text.c ---- */
+
+/* Prints a headline if the service stopped, or if clients gave up. */
+void report_print_outage(struct page *page);
+
+/* Prints the counts, the clients' results and the lab's interventions. */
+void report_print_summary(struct page *page, bool is_brief);
+
+/* Prints the first warnings about the logs, and counts the rest. */
+void report_print_problems(struct page *page, size_t most);
+
+/* Prints a row for each guarantee, with its finding. */
+void report_print_verdicts(struct page *page);
+
+/* The colour of a verdict's sign. */
+enum style report_style_of(const struct report *report, enum guarantee guarantee);
+
+/* ---- report_tables.c ---- */
+
+/* Prints the keys that differ. Then prints all steps of a short run, or else where the orders diverge. */
+void report_print_tables(struct page *page);
+
+/* Prints only one of these tables. A brief one has a few rows, even for a short run. */
+void report_print_best_table(struct page *page, bool is_brief);
+
+#endif

@@ -1,0 +1,236 @@
+/* A judgement on one screen. The length of its sentences depends on the logs and on the language, so this
+ * module drafts the screen in memory, and leaves out more and more until the draft fits. */
+#include "common/base/words.h"
+#include "lab/report/luck.h"
+#include "lab/report/report_parts.h"
+
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+
+#define SCREEN_ROWS_MIN 24
+
+/* Each level also leaves out what the levels above it do. */
+enum brevity {
+    SHOW_EVERYTHING,
+    GROUP_HELD,  /* the guarantees that hold share a line */
+    BRIEF_NOTES, /* a short summary, one warning, and only the command that tests a lucky guarantee */
+    GROUP_VIOLATED,
+    OMIT_EVIDENCE,
+    OMIT_SUMMARY,
+    GROUP_UNKNOWN,
+    OMIT_TABLE,
+};
+
+struct layout {
+    enum brevity brevity;
+    bool has_brief_table;
+    struct text footer;
+};
+
+/* ---- the counterexample ---- */
+
+/* Returns GUARANTEE_COUNT if none is violated. The story of convergence has both the harm and its cause: an
+ * order, a loss or a duplicate. In the chat, two primaries are the cause of the other violations. */
+static enum guarantee choose_counterexample(const struct judgement *judgement)
+{
+    static const enum guarantee preferred[] = {GUARANTEE_CONVERGENCE, GUARANTEE_TOTAL, GUARANTEE_ONE_PRIMARY};
+
+    for (size_t i = 0; i < COUNT_OF(preferred); i++) {
+        if (judgement->verdicts[preferred[i]].outcome == OUTCOME_VIOLATED) {
+            return preferred[i];
+        }
+    }
+    enum guarantee first = 0;
+    while (first < GUARANTEE_COUNT && judgement->verdicts[first].outcome != OUTCOME_VIOLATED) {
+        first++;
+    }
+    return first;
+}
+
+static void print_counterexample(struct page *page, enum brevity brevity)
+{
+    const struct judgement *judgement = &page->report->judgement;
+    enum guarantee chosen = choose_counterexample(judgement);
+
+    if (chosen == GUARANTEE_COUNT) {
+        return;
+    }
+    fputc('\n', page->out);
+    if (brevity < OMIT_EVIDENCE) {
+        report_print_counterexample(page, chosen);
+    } else {
+        page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(chosen),
+                         buffer_text(&judgement->verdicts[chosen].story));
+    }
+}
+
+/* ---- verdicts that share a line ---- */
+
+/* The words that follow a guarantee's title. They may be empty. */
+static struct text remark_on(const struct report *report, enum guarantee guarantee, enum brevity brevity)
+{
+    static const enum brevity grouped_from[] = {
+        [OUTCOME_HOLDS] = GROUP_HELD, [OUTCOME_VIOLATED] = GROUP_VIOLATED, [OUTCOME_UNKNOWN] = GROUP_UNKNOWN};
+    const struct verdict *verdict = &report->judgement.verdicts[guarantee];
+
+    if (brevity < grouped_from[verdict->outcome]) {
+        return buffer_text(&verdict->finding);
+    }
+    return text_of(luck_remark(report, guarantee));
+}
+
+/* Prints the sign and the title after `column`, or on a new line. Returns the column behind them. */
+static size_t print_title(const struct page *page, enum guarantee guarantee, size_t column)
+{
+    const char *sign = verdict_sign(&page->report->judgement.verdicts[guarantee]);
+    size_t width = text_width(text_of(STRING_OF("  %s %s", sign, guarantee_title(guarantee))));
+
+    if (column > 0 && column + width + 1 >= page->width) {
+        fputc('\n', page->out);
+        column = 0;
+    }
+    fputs("  ", page->out);
+    page_print(page, report_style_of(page->report, guarantee), sign);
+    fprintf(page->out, " %s", guarantee_title(guarantee));
+    return column + width;
+}
+
+/* Prints `first` and all later guarantees with the same outcome and the same remark, and then that remark. */
+static void print_group(struct page *page, enum guarantee first, enum brevity brevity, bool *is_printed)
+{
+    const struct judgement *judgement = &page->report->judgement;
+    const struct verdict *verdict = &judgement->verdicts[first];
+    struct text remark = remark_on(page->report, first, brevity);
+    struct buffer *words = &page->scratch;
+    size_t column = 0;
+    size_t count = 0;
+
+    for (enum guarantee g = first; g < judgement->end; g++) {
+        const struct verdict *other = &judgement->verdicts[g];
+        if (!other->not_applicable && other->outcome == verdict->outcome &&
+            text_equal(remark, remark_on(page->report, g, brevity))) {
+            column = print_title(page, g, column);
+            is_printed[g] = true;
+            count++;
+        }
+    }
+    if (remark.length > 0 || verdict->so_far) {
+        buffer_clear(words);
+        buffer_add_string(words, count > 1 ? _(" (each: ") : " (");
+        if (verdict->so_far) {
+            buffer_add_format(words, "%s%s", _("so far"), remark.length > 0 ? "; " : "");
+        }
+        buffer_add_text(words, remark);
+        buffer_add_char(words, ')');
+        page_print_line(page, buffer_text(words), column, 4);
+    }
+    fputc('\n', page->out);
+}
+
+static void print_groups(struct page *page, enum brevity brevity)
+{
+    const struct judgement *judgement = &page->report->judgement;
+    bool is_printed[GUARANTEE_COUNT] = {false};
+
+    for (enum outcome outcome = OUTCOME_HOLDS; outcome <= OUTCOME_UNKNOWN; outcome++) {
+        for (enum guarantee g = judgement->first; g < judgement->end; g++) {
+            const struct verdict *verdict = &judgement->verdicts[g];
+            if (verdict->outcome == outcome && !verdict->not_applicable && !is_printed[g]) {
+                print_group(page, g, brevity, is_printed);
+            }
+        }
+    }
+}
+
+/* ---- the screen ---- */
+
+static void print_luck_briefly(const struct page *page)
+{
+    struct buffer sentence = {0};
+    struct buffer command = {0};
+
+    if (luck_explain(page->report, false, &sentence, &command)) {
+        fprintf(page->out, _("  Luck? Try: %s\n"), buffer_string(&command));
+    }
+    buffer_free(&sentence);
+    buffer_free(&command);
+}
+
+static void print_screen(struct page *page, struct layout layout)
+{
+    enum brevity brevity = layout.brevity;
+
+    report_print_outage(page);
+    if (brevity < OMIT_SUMMARY) {
+        report_print_summary(page, brevity >= BRIEF_NOTES);
+        fputc('\n', page->out);
+    }
+    report_print_problems(page, brevity < BRIEF_NOTES ? HISTORY_PROBLEMS_MAX : 1);
+    if (brevity < GROUP_HELD) {
+        report_print_verdicts(page);
+    } else {
+        print_groups(page, brevity);
+    }
+    if (brevity < OMIT_TABLE) {
+        report_print_best_table(page, layout.has_brief_table);
+    }
+    print_counterexample(page, brevity);
+    fputc('\n', page->out);
+    if (brevity < BRIEF_NOTES) {
+        luck_print(page, page->report, false, "");
+    } else {
+        print_luck_briefly(page);
+    }
+    fwrite(layout.footer.bytes, 1, layout.footer.length, page->out);
+}
+
+/* Counts the rows of a draft, including those of lines that the terminal wraps. */
+static size_t count_rows(const struct page *page, struct layout layout)
+{
+    char *bytes = NULL;
+    size_t length = 0;
+    struct page draft = {.report = page->report,
+                         .out = open_memstream(&bytes, &length),
+                         .width = page->width};
+    size_t rows = 0;
+
+    if (draft.out == NULL) {
+        return 0;
+    }
+    print_screen(&draft, layout);
+    fclose(draft.out);
+    for (struct text rest = {bytes, length}; rest.length > 0;) {
+        size_t width = text_width(text_take(&rest, '\n'));
+        rows += width == 0 ? 1 : howmany(width, page->width);
+    }
+    buffer_free(&draft.scratch);
+    free(bytes);
+    return rows;
+}
+
+static struct layout choose_layout(const struct page *page, size_t rows, struct text footer)
+{
+    struct layout layout = {.brevity = OMIT_SUMMARY, .footer = footer};
+
+    /* The whole table of a short run is worth more than the summary and the log lines. */
+    layout.has_brief_table = count_rows(page, layout) > rows;
+    layout.brevity = SHOW_EVERYTHING;
+    while (layout.brevity < OMIT_TABLE && count_rows(page, layout) > rows) {
+        layout.brevity++;
+    }
+    return layout;
+}
+
+void report_screen(const struct report *report, FILE *out, bool colour, struct text footer)
+{
+    struct page page = page_on(out, colour);
+    struct winsize size = {0};
+
+    (void)ioctl(fileno(out), TIOCGWINSZ, &size);
+    size_t rows = (size_t)MAX(size.ws_row, SCREEN_ROWS_MIN) - 1; /* the shell's prompt needs the last one */
+    page.report = report;
+    print_screen(&page, choose_layout(&page, rows, footer));
+    fflush(out);
+    buffer_free(&page.scratch);
+}

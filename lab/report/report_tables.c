@@ -1,0 +1,248 @@
+/* The tables of a judgement, each with a column for each replica. */
+#include "common/base/words.h"
+#include "lab/history/sentence.h"
+#include "lab/report/columns.h"
+#include "lab/report/report_parts.h"
+
+#include <sys/param.h>
+
+#define ORDER_ROWS_BEFORE 2 /* rows around the first difference */
+#define ORDER_ROWS_AFTER  4
+#define DIFFERENCES_SHOWN 12
+#define BRIEF_ROWS        3 /* of either table, on one screen */
+#define REPLICAS_SHOWN    5
+#define CELL_MAX          24 /* columns */
+#define CELL_MIN          8
+#define CELL_GAP          2
+#define STEPS_SHOWN       8 /* of each replica, in a short run */
+
+/* Returns the greatest width at which `count` cells fit beside the `used` columns. */
+static size_t fit_cells(const struct page *page, size_t used, size_t count)
+{
+    if (page->width == 0) {
+        return CELL_MAX;
+    }
+    size_t free_columns = page->width > used + 1 ? page->width - used - 1 : 0;
+    size_t width = MAX(free_columns / count, CELL_MIN + CELL_GAP) - CELL_GAP;
+    return MIN(width, CELL_MAX);
+}
+
+/* The first column names the rows. */
+struct table {
+    struct column columns[1 + REPLICAS_SHOWN];
+    size_t replicas;
+};
+
+static void table_begin(struct table *table, const struct report *report, const char *margin,
+                        const char *corner)
+{
+    *table = (struct table){.columns[0].margin = margin,
+                            .replicas = MIN(REPLICAS_SHOWN, report->judgement.replica_count)};
+    column_add(&table->columns[0], STYLE_PLAIN, text_of(corner));
+    for (size_t r = 0; r < table->replicas; r++) {
+        struct column *column = &table->columns[1 + r];
+        column->margin = "  ";
+        column_add(column, STYLE_STRONG,
+                   history_process_name(&report->history, report->judgement.replicas[r]));
+    }
+}
+
+static void table_print(const struct page *page, struct table *table, const char *heading)
+{
+    struct column *first = &table->columns[0];
+
+    column_fit(first, 0, fit_cells(page, strlen(first->margin), 1 + table->replicas));
+    size_t most = fit_cells(page, strlen(first->margin) + first->width, table->replicas);
+    for (size_t r = 0; r < table->replicas; r++) {
+        column_fit(&table->columns[1 + r], CELL_MIN, most);
+    }
+    page_print_heading(page, heading);
+    columns_print(page, table->columns, 1 + table->replicas);
+}
+
+static struct text final_value(const struct history *history, uint32_t last_set)
+{
+    uint32_t value = history_value_at(history, last_set);
+
+    if (value != NAMES_NONE) {
+        return history_text(history, value);
+    }
+    return text_of(_("not set"));
+}
+
+static void print_differences(const struct page *page, size_t most)
+{
+    const struct history *history = &page->report->history;
+    const struct judgement *judgement = &page->report->judgement;
+    size_t shown = MIN(most, judgement->difference_count);
+    struct table table;
+
+    table_begin(&table, page->report, "      ", _("key"));
+    for (size_t d = 0; d < shown; d++) {
+        const struct difference *difference = &judgement->differences[d];
+        column_add(&table.columns[0], STYLE_PLAIN, history_text(history, difference->key));
+        for (size_t r = 0; r < table.replicas; r++) {
+            struct text value = final_value(history, difference->last_set[r]);
+            bool same = text_equal(value, final_value(history, difference->last_set[0]));
+            column_add(&table.columns[1 + r], same ? STYLE_PLAIN : STYLE_BAD, value);
+        }
+    }
+    table_print(page, &table, _("Keys that end differently"));
+    if (shown < judgement->difference_count) {
+        fprintf(page->out, _("      … and %zu more\n"), judgement->difference_count - shown);
+    }
+}
+
+/* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were
+ * read. It reads only the first life, because the positions in later lives cannot be compared between
+ * replicas. */
+static uint32_t next_command(const struct report *report, size_t replica, size_t *next)
+{
+    const struct life *life = &report->history.processes[report->judgement.replicas[replica]].lives[0];
+
+    while (*next < life->event_count) {
+        const struct event *event = &report->history.events[life->events[(*next)++]];
+        if (event->kind == EVENT_DELIVER) {
+            return event->command;
+        }
+    }
+    return HISTORY_NONE;
+}
+
+/* The first place, from 1, at which two replicas delivered different commands; 0 if there is none, or if
+ * total order holds. */
+static size_t find_divergence(const struct report *report)
+{
+    size_t divergence = 0;
+
+    if (report->judgement.verdicts[GUARANTEE_TOTAL].count == 0) {
+        return 0;
+    }
+    for (size_t r = 1; r < report->judgement.replica_count; r++) {
+        size_t next[2] = {0, 0};
+        for (size_t place = 1; divergence == 0 || place < divergence; place++) {
+            uint32_t one = next_command(report, 0, &next[0]);
+            uint32_t other = next_command(report, r, &next[1]);
+            if (one == HISTORY_NONE || other == HISTORY_NONE) {
+                break;
+            }
+            if (one != other) {
+                divergence = place;
+            }
+        }
+    }
+    return divergence;
+}
+
+static void print_orders(struct page *page, size_t divergence, size_t rows_before, size_t rows_after)
+{
+    size_t next[REPLICAS_SHOWN] = {0};
+    uint32_t commands[REPLICAS_SHOWN] = {0};
+    struct table table;
+
+    table_begin(&table, page->report, "    ", STRING_OF("  %s", _("place")));
+    for (size_t place = 1; place <= divergence + rows_after; place++) {
+        bool has_command = false;
+        for (size_t r = 0; r < table.replicas; r++) {
+            commands[r] = next_command(page->report, r, &next[r]);
+            has_command |= commands[r] != HISTORY_NONE;
+        }
+        if (!has_command && place > divergence) {
+            break;
+        }
+        if (place + rows_before < divergence) {
+            continue;
+        }
+        column_add(&table.columns[0], STYLE_PLAIN,
+                   text_of(STRING_OF("%s %5zu", place == divergence ? "→" : " ", place)));
+        for (size_t r = 0; r < table.replicas; r++) {
+            buffer_clear(&page->scratch);
+            if (commands[r] != HISTORY_NONE) {
+                describe_command(&page->scratch, &page->report->history, commands[r]);
+            }
+            column_add(&table.columns[1 + r], commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
+                       text_of(buffer_string(&page->scratch)));
+        }
+    }
+    table_print(page, &table, _("Where the delivery orders diverge"));
+}
+
+/* True if one table can show all that the replicas of a store did. A restart would need an explanation. */
+static bool is_short_run(const struct report *report, size_t steps_max)
+{
+    const struct judgement *judgement = &report->judgement;
+    bool is_store = judgement->first == GUARANTEE_DELIVERY && report->history.about_commands;
+
+    if (!is_store || judgement->deliveries == 0 || judgement->replica_count < 2 ||
+        judgement->replica_count > REPLICAS_SHOWN) {
+        return false;
+    }
+    for (size_t r = 0; r < judgement->replica_count; r++) {
+        const struct process *process = &report->history.processes[judgement->replicas[r]];
+        size_t steps = 0;
+        for (size_t i = 0; i < process->event_count && steps <= steps_max; i++) {
+            steps += event_is_step(&report->history, process->events[i]);
+        }
+        if (steps > steps_max || process->life_count > 1) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns false, and prints nothing, if the page is too narrow for whole steps. */
+static bool print_steps(const struct page *page)
+{
+    const struct history *history = &page->report->history;
+    struct table table;
+
+    table_begin(&table, page->report, "    ", "");
+    size_t room = fit_cells(page, strlen(table.columns[0].margin), table.replicas);
+    for (size_t r = 0; r < table.replicas; r++) {
+        const struct process *process = &history->processes[page->report->judgement.replicas[r]];
+        struct column *column = &table.columns[1 + r];
+        for (size_t i = 0; i < process->event_count; i++) {
+            if (event_is_step(history, process->events[i])) {
+                column_add_step(column, history, process->events[i]);
+            }
+        }
+        column_fit(column, 0, SIZE_MAX);
+        if (column->width > room) {
+            return false;
+        }
+    }
+    table_print(page, &table, _("What each replica did"));
+    return true;
+}
+
+/* ---- the choice of tables ---- */
+
+void report_print_tables(struct page *page)
+{
+    size_t divergence = find_divergence(page->report);
+
+    if (page->report->judgement.difference_count > 0) {
+        print_differences(page, DIFFERENCES_SHOWN);
+    }
+    bool has_shown_all = is_short_run(page->report, STEPS_SHOWN) && print_steps(page);
+    if (divergence > 0 && !has_shown_all) {
+        print_orders(page, divergence, ORDER_ROWS_BEFORE, ORDER_ROWS_AFTER);
+    }
+}
+
+void report_print_best_table(struct page *page, bool is_brief)
+{
+    bool is_short = is_short_run(page->report, COLUMN_ROWS_MAX - 1);
+    bool has_differences = page->report->judgement.difference_count > 0;
+    size_t divergence = find_divergence(page->report);
+
+    if (!is_brief && is_short && print_steps(page)) {
+        return;
+    }
+    /* In a long run, the first divergence has little to do with the final values. */
+    if (divergence > 0 && (is_short || !has_differences)) {
+        print_orders(page, divergence, 0, BRIEF_ROWS - 1);
+    } else if (has_differences) {
+        print_differences(page, BRIEF_ROWS);
+    }
+}
