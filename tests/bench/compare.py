@@ -1,6 +1,7 @@
-"""Measures `lab compare` on logs of several sizes, and the report relative to `lab compare`."""
+"""Measures `lab compare` relative to jq and on logs of two sizes, and the report relative to `lab compare`."""
 
 import os
+import shutil
 import subprocess
 import time
 from dataclasses import dataclass
@@ -14,24 +15,35 @@ REPORT_LINES = 1_000_000
 
 @dataclass
 class Cost:
-    """The time and memory of one run of the lab."""
+    """The time and memory of one run of a program."""
 
     seconds: float
     cpu: float
     mib: float
 
 
+def logs_in(folder):
+    return sorted(os.path.join(folder, name) for name in os.listdir(folder))
+
+
 def run_compare(folder):
-    logs = sorted(os.path.join(folder, name) for name in os.listdir(folder))
-    return run_lab("compare", *logs)
+    return run_lab("compare", *logs_in(folder))
 
 
 def run_lab(*arguments):
-    """Runs the lab on one processor, and measures it."""
+    return run_on_one_core(program("lab"), *arguments)
+
+
+def run_jq(folder):
+    """The reference only parses each line, and prints one field."""
+    return run_on_one_core("jq", "-c", ".event", *logs_in(folder))
+
+
+def run_on_one_core(*command):
     core = min(os.sched_getaffinity(0))
     start = time.monotonic()
     process = subprocess.Popen(
-        [program("lab"), *arguments],
+        command,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -49,20 +61,23 @@ def run_lab(*arguments):
         process.stdout.close()
     if process.returncode != 0:
         raise Failure(
-            f"lab {arguments[0]} ended with status {process.returncode} on good logs: "
+            f"{command[0]} {command[1]} ended with status {process.returncode} on good logs: "
             f"{output.decode(errors='replace')[:600]}"
         )
     return Cost(time.monotonic() - start, cpu=usage.ru_utime + usage.ru_stime, mib=usage.ru_maxrss / 1024)
 
 
 def measure_compare(rounds):
-    single, double = [], []
+    if shutil.which("jq") is None:
+        raise Failure("jq is the reference: install it with apt install jq")
+    single, double, parsed = [], [], []
     with Lab() as lab:
         single_logs, double_logs = os.path.join(lab.folder, "times1"), os.path.join(lab.folder, "times2")
         make_logs(single_logs, COMPARE_NODES, COMPARE_COMMANDS)
         make_logs(double_logs, COMPARE_NODES, 2 * COMPARE_COMMANDS)
         for number in range(rounds):
             single.append(run_compare(single_logs))
+            parsed.append(run_jq(single_logs))
             double.append(run_compare(double_logs))
             say(
                 f"  compare: round {number + 1} of {rounds}: {single[-1].seconds:.2f} s, "
@@ -73,13 +88,16 @@ def measure_compare(rounds):
     seconds = median([cost.seconds for cost in single])
     growth = median([twice.seconds / once.seconds for once, twice in zip(single, double)])
     return [
-        Row(
+        ratio_row(
             "compare",
             "deliver lines/s on one core",
-            f"{deliveries / seconds:,.0f}",
-            figure=deliveries / seconds,
-            at_least=300_000,
+            [deliveries / cost.seconds for cost in single],
+            [deliveries / cost.seconds for cost in parsed],
+            "{:,.0f}",
+            at_least=3,
+            unit="x",
             notes=[
+                "the reference is `jq -c .event` on the same logs",
                 f"{deliveries:,} deliver lines and {COMPARE_COMMANDS:,} send lines of {COMPARE_NODES} nodes: "
                 f"{seconds:.2f} s, {median([cost.cpu for cost in single]):.2f} s of CPU, "
                 f"{median([cost.mib for cost in single]):,.0f} MiB"

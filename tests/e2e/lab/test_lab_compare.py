@@ -144,14 +144,12 @@ def test_the_program_in_the_documentation_writes_a_log_that_can_be_judged():
         status, out, err = lab("compare", folder)
         assert (status, err) == (0, "") and "✓ convergence" in out, (out, err)
 
-        with open(f"{folder}/node2.jsonl", encoding="utf-8") as file:
-            lines = file.readlines()
-        first, second = [number for number, line in enumerate(lines) if '"deliver"' in line]
-        lines[first], lines[second] = lines[second], lines[first]
-        with open(f"{folder}/node2.jsonl", "w", encoding="utf-8") as file:
-            file.writelines(lines)
-        _, out, _ = lab("compare", "--json", folder)
-        assert json.loads(out)["verdicts"]["total_order"]["outcome"] == "violated"
+    with scratch_folder() as folder:
+        swapped = program_text.replace('"node2": [a, b]', '"node2": [b, a]')
+        subprocess.run([sys.executable, "-c", swapped], cwd=folder, check=True)
+        judgement = json.loads(lab("compare", "--json", folder)[1])
+        violated = [name for name, verdict in judgement["verdicts"].items() if verdict["count"] > 0]
+        assert violated == ["total_order", "convergence"] and judgement["problems"] == [], judgement
 
 
 def test_foreign_lines_are_judged_and_the_exit_status_follows_the_expected_guarantees():

@@ -192,7 +192,8 @@ def test_a_node_that_stops_while_it_is_cut_off_proves_no_loss():
     ):
         for verdict in judge_end(*run):
             assert verdict["outcome"] == "unknown", (run, verdict)
-            assert f"b stopped while its link to {words} was down" in verdict["finding"], (run, verdict)
+            other_end = {"broker": "the broker", "peers": "a peer"}[words]
+            assert f"b stopped while its link to {other_end} was down" in verdict["finding"], (run, verdict)
 
 
 def test_a_cut_explains_only_the_commands_that_needed_its_link():
