@@ -42,7 +42,7 @@ TESTS = {
     "lab/options": "lab/lab project/spellings",
     "lab/plan": "lab/lab lab/lab_run",
     "lab/play": "lab/lab_play",
-    "lab/report": "lab/report* lab/lab_luck",
+    "lab/report": "lab/report* lab/lab_luck lab/lab_compare_screen",
     "lab/run": "lab/lab lab/lab_run lab/lab_chat lab/lab_paxos",
     "lab/seam": "project/build",
     "lab/sim": "rules/*",

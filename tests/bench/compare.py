@@ -69,7 +69,7 @@ def run_on_one_core(*command):
 
 def measure_compare(rounds):
     if shutil.which("jq") is None:
-        raise Failure("jq is the reference: install it with apt install jq")
+        raise Failure("jq is the reference: tools/setup bench installs it")
     single, double, parsed = [], [], []
     with Lab() as lab:
         single_logs, double_logs = os.path.join(lab.folder, "times1"), os.path.join(lab.folder, "times2")
@@ -100,7 +100,7 @@ def measure_compare(rounds):
                 "the reference is `jq -c .event` on the same logs",
                 f"{deliveries:,} deliver lines and {COMPARE_COMMANDS:,} send lines of {COMPARE_NODES} nodes: "
                 f"{seconds:.2f} s, {median([cost.cpu for cost in single]):.2f} s of CPU, "
-                f"{median([cost.mib for cost in single]):,.0f} MiB"
+                f"{median([cost.mib for cost in single]):,.0f} MiB",
             ],
         ),
         Row(

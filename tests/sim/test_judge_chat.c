@@ -225,7 +225,7 @@ static void a_crash_loses_an_unflushed_write(void **state)
     made_start(&made, "server3", "parte5", "server");
     made_line(&made, "server3", "recover", ",\"seq\":1,\"epoch\":65");
     stop_all(&made);
-    made_expect_violated(&made, GUARANTEE_KEPT, "server3 does not have");
+    made_expect_violated(&made, GUARANTEE_KEPT, "server3 ends without it");
     made_expect_violated(&made, GUARANTEE_EQUAL, "server3 has no change");
     made_end(&made);
 }

@@ -330,6 +330,12 @@ def test_a_story_shows_every_link_and_no_unproven_cause():
     assert "the logs do not show the cause" in story(lost_and_repeated, "delivery")
 
 
+def test_a_partition_explains_a_late_command():
+    script = 'a send a1; b deliver a1; c fault a1 fault="partition"; b send b1; '
+    script += "c receive b1; c deliver b1; c receive a1; c deliver a1"
+    assert "a simulated partition delayed" in judge(text=log(script))["causal_order"]["story"]
+
+
 def test_a_delay_that_outlasts_its_node_is_cited():
     delay = 'fault a1 fault="delay" delay_ms=60000'
     for verdict in judge_end(f"{A1_MISSES_B}; b {delay}; a send a2; a deliver a2; c deliver a2"):

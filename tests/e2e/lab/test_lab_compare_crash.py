@@ -219,7 +219,9 @@ def test_a_line_that_a_kill_cut_is_no_damage():
         with open(path, "w", encoding="utf-8") as file:  # a cut line in another place is damage
             file.writelines(lines[: restart + 3] + [torn + "\n"] + lines[restart + 3 :])
         status, judgement = run.compare()
-        assert status == 2 and "1 damaged or truncated line" in judgement["problems"][0], judgement["problems"]
+        assert status == 2 and "1 damaged or truncated line" in judgement["problems"][0], judgement[
+            "problems"
+        ]
 
 
 def test_a_log_may_end_within_a_line_only_if_its_node_was_killed():

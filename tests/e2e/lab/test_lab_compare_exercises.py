@@ -105,7 +105,11 @@ def test_leader_events_are_judged():
         (first + "n3 stop; n2 leader n2; n1 leader n2; n1 stop; n2 stop", "holds", "holds"),
         (first + "lab kill n3; n2 leader n2; n1 leader n2; n1 stop; n2 stop", "holds", "holds"),
         (first + "lab kill n3; n2 leader n2; n1 stop; n2 stop", "violated", "violated"),
-        (first + "n2 leader n2; n1 leader n2; n1 stop; n2 stop", "unknown", "unknown"),  # n3's log is truncated
+        (
+            first + "n2 leader n2; n1 leader n2; n1 stop; n2 stop",
+            "unknown",
+            "unknown",
+        ),  # n3's log is truncated
         ("n1 leader n1; n2 leader n2; n1 stop; n2 stop", "violated", "violated"),
         ("n1 leader n1; n2 leader n1; n1 stop; n2 stop", "holds", "violated"),
         ("n1 leader n1; n2 leader n2", "unknown", "unknown"),  # it still runs

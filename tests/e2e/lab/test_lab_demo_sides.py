@@ -194,9 +194,7 @@ def test_wrong_parts_are_refused():
     expect_usage_error(["demo", "parte1", "parte1-multicast/"], "two different ones")
     expect_usage_error(["demo", "parte1", "parte2", "parte3"], "two different ones")
     with scratch_folder() as folder:
-        status, out, err = lab(
-            "demo", "parte1", "parte2", "--keys", "5", "--out", folder, **WITHOUT_RABBITMQ
-        )
+        status, out, err = lab("demo", "parte1", "parte2", "--keys", "5", "--out", folder, **WITHOUT_RABBITMQ)
     assert (status, out) == (2, "") and "parte2 needs RabbitMQ" in err and "--keys has no effect" in err, err
 
 

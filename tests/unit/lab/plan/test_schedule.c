@@ -166,7 +166,7 @@ static void a_dead_or_paused_member_cannot_be_killed_or_paused(void **state)
 
     assert_int_equal(check(LIST("node1@1s", "node1@2s"), NOTHING, NULL, &error), ERROR_CONFIG);
     assert_non_null(strstr(error.text, "node1"));
-    assert_non_null(strstr(error.text, "dead"));
+    assert_non_null(strstr(error.text, "down"));
     assert_int_equal(check(LIST("node1@1s", "node1@2s"), NOTHING, "500ms", &error), 0);
     assert_int_equal(check(LIST("node1@1s", "node1@2s"), NOTHING, "1500ms", &error), ERROR_CONFIG);
 

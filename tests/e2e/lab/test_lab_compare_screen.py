@@ -1,0 +1,163 @@
+#!/usr/bin/python3
+"""The first thing that `lab run` and `lab compare` show: one screen, an outage, and what to do next."""
+
+import json
+import re
+import shutil
+import sys
+from pathlib import Path
+
+from browser import shared_browser
+from logs import read_log
+from ordem import ROOT, lab, program, scratch_folder, wait_until
+from tap import main
+from terminal import Terminal
+from test_lab_compare_cases import judge, log
+
+LANGUAGES = ("C.UTF-8", "pt_BR.UTF-8")
+KILL_PROPOSER = "paxos --proposers 1 --rate 5 --ops 3000 --timeout 1s --kill proposer-1@300ms".split()
+
+
+# ---- one screen ----
+
+
+def at_terminal(*arguments, language="C.UTF-8"):
+    """The rows of the output at 80x24, including those that have scrolled away."""
+    command = ["sh", "-c", '"$@"; echo PROMPT; read line', "sh", program("lab"), *arguments]
+    with Terminal(80, 24, *command, LANG=language) as terminal:
+        wait_until(lambda: "PROMPT" in terminal.screen(), terminal.all)
+        rows = terminal.tmux("capture-pane", "-p", "-S", "-").split("\n")
+        return rows[: rows.index("PROMPT")]
+
+
+def expect_one_screen(rows, logs, language):
+    """The screen has every verdict that a pipe gets."""
+    piped = lab("compare", logs, LANG=language, LC_ALL="")[1]
+    verdicts = re.findall(r"^ +(\(?[✓✗?]\)? [^:\n]+?)  ", piped, re.M)
+    text = "\n".join(rows)
+    assert len(rows) < 24 and verdicts and all(verdict in text for verdict in verdicts), text
+    assert len(re.findall(r"^  ✗ [\w -]+: ", text, re.M)) == ("✗" in piped), text
+
+
+def test_a_race_fits_on_one_screen_unless_all_is_asked_for():
+    with scratch_folder() as folder:
+        for language, heading in zip(LANGUAGES, ("  What each replica did", "  O que cada réplica fez")):
+            rows = at_terminal("run", "parte1", "--race", "--ops", "1", "--out", folder, language=language)
+            expect_one_screen(rows, folder, language)
+            assert heading in rows, rows
+        everything = "\n".join(at_terminal("compare", folder, "--all"))
+        for title in "causal order", "total order", "convergence":
+            assert f"✗ {title}: " in everything, everything
+        assert lab("compare", folder, "--all") == lab("compare", folder)
+
+
+def test_many_violations_and_warnings_fit_on_one_screen():
+    with scratch_folder() as folder:
+        faults = "--nodes 5 --ops 60 --race --loss 0.1 --duplicate 0.1 --reorder 0.1 --pause node2@10ms-50ms"
+        lab("run", "parte1", *faults.split(), "--out", folder)
+        damaged = Path(folder, "node5.jsonl")
+        damaged.write_text("".join(damaged.read_text().splitlines(True)[::3]))
+        for logs in folder, f"{ROOT}/tests/logs/still-running", f"{ROOT}/tests/logs/clients-only":
+            for language in LANGUAGES:
+                expect_one_screen(at_terminal("compare", logs, language=language), logs, language)
+
+
+# ---- an outage ----
+
+
+def test_an_outage_is_the_headline():
+    kill_all_nodes = "parte1 --nodes 1 --rate 5 --ops 3000 --kill node1@300ms".split()
+    for arguments, victim in (KILL_PROPOSER, "proposer-1"), (kill_all_nodes, "node1"):
+        with scratch_folder() as folder:
+            status, out, _ = lab("run", *arguments, "--out", folder)
+            given_up = sum(event["count"] for event in read_log(f"{folder}/clients.jsonl", "give_up"))
+            headline = out.strip().split("\n")[0]
+            assert f'The service stopped after "kill {victim}"' in headline and status != 1, out
+            assert f"gave up {given_up} of" in headline and "too late" not in out, out
+            found = judge(folder)
+            assert found["given_up"] == given_up and found["outage"]["after"] == found["interventions"], found
+
+
+def long_the_report_begins_with_the_outage():
+    with scratch_folder() as folder:
+        out = lab("run", *KILL_PROPOSER, "--out", folder)[1]
+        browser = shared_browser()
+        browser.open(f"{folder}/report.html", width=1280, height=720)
+        headline = browser.run("return document.querySelector('.outage').innerText")
+        assert "The service stopped" in headline and headline in out and browser.errors() == [], headline
+
+
+# ---- what to do next ----
+
+
+def compare_rotated(folder, lines):
+    """Judges the lines as the two files of a Compose project's log."""
+    half = len(lines) // 2
+    Path(folder, "log.jsonl.1").write_text("".join(lines[:half]))
+    Path(folder, "log.jsonl").write_text("".join(lines[half:]))
+    return lab("compare", LAB_GROUP_DIR=folder)[:2]
+
+
+def test_a_rotated_log_says_that_its_beginning_is_gone():
+    for part, title in ("parte5", "identical data"), ("paxos", "total order"):
+        with scratch_folder() as run, scratch_folder() as group:
+            lab("run", part, "--ops", "30", "--reads", "0.4", "--out", run, HEARTBEAT_TIMEOUT_MS="60000")
+            lines = [line for path in Path(run).glob("*.jsonl") for line in path.read_text().splitlines(True)]
+            lines.sort(key=lambda line: json.loads(line)["ts"])
+            out = compare_rotated(group, lines)[1]
+            assert f"✓ {title}" in out and "is gone" not in out, out
+
+            answers = [number for number, line in enumerate(lines) if '"event":"complete"' in line]
+            late_client = json.loads(lines[-1]) | {
+                "node": "bot9",
+                "event": "start",
+                "part": part,
+                "role": "bot",
+            }
+            for more in [], [json.dumps(late_client) + "\n"]:
+                status, out = compare_rotated(group, lines[answers[15] :] + more)
+                assert status == 2 and f"? {title}" in out and "LOG_LEVEL" not in out, out
+                assert "the beginning of the log is gone" in out and "docker compose down -v" in out, out
+
+
+def test_unusable_logs_get_advice():
+    sequencer = "node0 start; node1 start; node0 send a1; node1 deliver a1; node0 stop; node1 stop"
+    put = "a send a1; a deliver a1; b deliver a1"
+    for text, advice in (
+        ('{"time": "2026-01-01T10:00:00Z", "node": "a", "op": "apply"}\n', "--lines"),
+        (log(put).replace("SET", "put"), "one of the types SET, GET, PRINT"),
+        (log(sequencer, None), 'log that as "role"'),
+    ):
+        out = lab("compare", "-", input=text.encode())[1]
+        assert advice in out, out
+
+
+def test_a_folder_of_overlapping_runs_names_one_of_them():
+    with scratch_folder() as folder:
+        lab("run", "parte1", "--ops", "3", "--out", f"{folder}/one")
+        shutil.copytree(f"{folder}/one", f"{folder}/two")
+        out = lab("compare", folder)[1]
+        assert "mix 2 runs" in out and out.split()[-1] == f"{folder}/two", out
+
+
+RULE_WITHOUT_CONFLICT = """
+import json, sys
+for line in sys.stdin:
+    event = json.loads(line)
+    action = {"submit": "send", "receive": "deliver"}.get(event["event"])
+    if action == "deliver" and event["message"].get("value") == "3":
+        action = "discard"
+    print(json.dumps([{"action": action, "message": event["message"]}] if action else []), flush=True)
+"""
+
+
+def long_a_rule_that_passes_the_race_is_not_sent_to_it_again():
+    with scratch_folder() as folder:
+        Path(folder, "rule.py").write_text(RULE_WITHOUT_CONFLICT)
+        rule = f"python3 {folder}/rule.py"
+        out = lab("run", "parte1", "--race", "--ops", "1", "--program", rule, "--out", f"{folder}/run")[1]
+        assert f"try parte1 --program '{rule}'" in out and "--race" not in out, out
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
