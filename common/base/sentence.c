@@ -36,34 +36,28 @@ static void fill(const char *pattern, const struct text *holes, struct buffer *o
     buffer_add_string(out, pattern);
 }
 
-/* Returns the first pattern that matches the sentence, or NULL. */
-static const char *find_pattern(const char *const *patterns, struct text sentence,
-                                struct text holes[HOLES_MAX])
-{
-    if (sentence.length == 0) {
-        return NULL;
-    }
-    while (*patterns != NULL && !match(*patterns, sentence.bytes, sentence.bytes + sentence.length, holes)) {
-        patterns++;
-    }
-    return *patterns;
-}
-
-bool sentence_is_one_of(const char *const *patterns, struct text sentence)
+bool sentence_matches(const char *pattern, struct text sentence)
 {
     struct text holes[HOLES_MAX];
 
-    return find_pattern(patterns, sentence, holes) != NULL;
+    return sentence.length > 0 && match(pattern, sentence.bytes, sentence.bytes + sentence.length, holes);
+}
+
+void sentence_reword(const char *pattern, const char *wording, struct text sentence, struct buffer *out)
+{
+    struct text holes[HOLES_MAX] = {0};
+
+    (void)match(pattern, sentence.bytes, sentence.bytes + sentence.length, holes);
+    fill(wording, holes, out);
 }
 
 void sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out)
 {
-    struct text holes[HOLES_MAX] = {0};
-    const char *pattern = find_pattern(patterns, sentence, holes);
-
-    if (pattern != NULL) {
-        fill(gettext(pattern), holes, out);
-    } else {
-        buffer_add_text(out, sentence);
+    for (; *patterns != NULL; patterns++) {
+        if (sentence_matches(*patterns, sentence)) {
+            sentence_reword(*patterns, gettext(*patterns), sentence, out);
+            return;
+        }
     }
+    buffer_add_text(out, sentence);
 }

@@ -5,7 +5,10 @@
 
 #include "common/base/buffer.h"
 
-bool sentence_is_one_of(const char *const *patterns, struct text sentence);
+bool sentence_matches(const char *pattern, struct text sentence);
+
+/* Appends `wording`, whose holes get the texts that the sentence has in those of the matching `pattern`. */
+void sentence_reword(const char *pattern, const char *wording, struct text sentence, struct buffer *out);
 
 /* Appends the sentence in the user's language. It stays as it is if it matches no pattern. */
 void sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out);

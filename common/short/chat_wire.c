@@ -211,7 +211,7 @@ static const char *check(const cJSON *tree, struct message message, bool is_requ
         return _("it is not valid UTF-8");
     }
     if (!is_uuid_or_empty(message.request_id)) {
-        return _("its request_id is no UUID");
+        return _("its request_id is not a UUID");
     }
     if (!is_name_or_empty(message.user) || !is_name_or_empty(message.channel)) {
         return name_rule();
@@ -220,7 +220,7 @@ static const char *check(const cJSON *tree, struct message message, bool is_requ
         return _("a post needs a user, a channel and a message");
     }
     if (strlen(message.text) > TEXT_BYTES_MAX) {
-        return _("a post has at most 16384 bytes");
+        return _("a post must not exceed 16384 bytes");
     }
     return NULL;
 }

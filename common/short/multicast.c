@@ -67,7 +67,7 @@ static const char *choose_interface(void)
             return address;
         }
     }
-    die("MULTICAST_INTERFACE", _("no interface that is up has this name or IPv4 address"));
+    die("MULTICAST_INTERFACE", _("no active interface has this name or IPv4 address"));
 }
 
 /* Linux would also pass on what other programs receive on other interfaces. Those senders never hear us. */

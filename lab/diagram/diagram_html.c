@@ -554,7 +554,7 @@ void diagram_write_html(const struct diagram *diagram, const char *title, struct
 
 /* The last rows show the failure. So a picture gets tighter rows, and then a smaller font, if it can fit on a
  * projector that way. */
-#define SCREEN_ROWS 36
+#define SCREEN_ROWS 40
 #define FITTING_STYLE                                                                                        \
     "@media screen and (min-width:60em){h2{font-size:1.25em}h2,body>p{margin:.4em 0}"                        \
     "body .sequence .picture{--leading:1.25;line-height:var(--leading);"                                     \

@@ -170,8 +170,8 @@ static const char *read_password(struct chat_process *process, uint64_t seed)
     snprintf(derived, sizeof derived, "%016" PRIx64, random_mix(seed, random_hash(text_of("password"))));
     const char *password = config_text("BOT_PASSWORD", derived);
     if (strlen(password) > CHAT_PASSWORD_MAX) {
-        error_set(&error, ERROR_CONFIG, "BOT_PASSWORD has %zu bytes, at most %d are allowed",
-                  strlen(password), CHAT_PASSWORD_MAX);
+        error_set(&error, ERROR_CONFIG, "BOT_PASSWORD has %zu bytes; the limit is %d", strlen(password),
+                  CHAT_PASSWORD_MAX);
         process_require(process, ERROR_CONFIG, &error);
     }
     return password;

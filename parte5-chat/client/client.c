@@ -176,7 +176,7 @@ static int check_name(const struct verb *verb, struct text name, struct error *e
     struct error why;
 
     if (name.length > NAME_MAX_LENGTH || !text_is_utf8(name)) {
-        return error_set(error, ERROR_FIELD_VALUE, "invalid name: 1 to 64 bytes of UTF-8 are allowed");
+        return error_set(error, ERROR_FIELD_VALUE, "invalid name: it must be 1 to 64 bytes of UTF-8");
     }
     if (name.length > 0 && name_check(name, of_user ? _("user") : _("channel"), &why) != 0) {
         error_set(error, ERROR_FIELD_VALUE, "refused");
@@ -207,10 +207,11 @@ static int check_line(const struct chat_console *client, const struct verb *verb
         return error_set(error, ERROR_COMMAND, "type history first; older then shows the messages before it");
     }
     if (verb->needs == OLDER && !client->has_seqs) {
-        return error_set(error, ERROR_COMMAND, "older does not work: this server sends no sequence numbers");
+        return error_set(error, ERROR_COMMAND,
+                         "\"older\" is not available: this server sends no sequence numbers");
     }
     if ((verb->needs_login || own_history) && client->user[0] == '\0') {
-        return error_set(error, ERROR_COMMAND, "login first");
+        return error_set(error, ERROR_COMMAND, "log in first: type login NAME");
     }
     if (!text_is_utf8(rest)) {
         return error_set(error, ERROR_NOT_UTF8, "the line is not valid UTF-8");
@@ -578,7 +579,7 @@ static void confirm_write(struct chat_console *client, const struct chat_message
         hint(client, _("you are %s: this chat has no passwords (put a name with spaces in quotes)"),
              client->subject);
     } else if (answer->service == SERVICE_CHANNEL && strchr(client->subject, ' ') != NULL) {
-        hint(client, _("to speak there, put its name in quotes: pub \"%s\" hello"), client->subject);
+        hint(client, _("to post there, put its name in quotes: pub \"%s\" hello"), client->subject);
     } else if (answer->service == SERVICE_PUBLISH) {
         explain_join(client);
     }
@@ -621,8 +622,8 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
         settle_write(client, done, possibly_done || expired); /* a token can expire between retries */
     }
     if (expired) {
-        refuse_line(client,
-                    client->user[0] == '\0' ? _("login first") : _("your login has expired: login again"));
+        refuse_line(client, client->user[0] == '\0' ? _("log in first: type login NAME")
+                                                    : _("your login has expired: log in again"));
         switch_user(client, text_of(""));
     } else if (possibly_done && (client->write != NULL || session->service == SERVICE_REGISTER)) {
         refuse(client, why, true);
@@ -657,7 +658,7 @@ static void on_wait(struct chat_session *session, bool reached_broker)
     struct chat_console *client = container_of(session, struct chat_console, session);
 
     if (session->unreadable.code != ERROR_NONE) {
-        hint(client, _("the server's answer is not understood: %s"), session->unreadable.words);
+        hint(client, _("cannot read the server's answer: %s"), session->unreadable.words);
     } else if (reached_broker && client->prompt.source == PROMPT_TERMINAL) {
         hint(client, "%s", _("no server has answered yet: waiting"));
     } else if (!reached_broker) {

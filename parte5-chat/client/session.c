@@ -3,6 +3,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/system/clock.h"
+#include "parte5-chat/wire/foreign_refusal.h"
 #include "parte5-chat/wire/refusal.h"
 
 #define WAIT_FOR_PRIMARY_MS 200
@@ -112,12 +113,12 @@ static bool subscribes_alone(struct chat_session *session, const struct chat_mes
     }
     if (code != 0) {
         session->on_notice(session,
-                           STRING_OF(_("done only at the proxy: the server's answer is not understood: %s"),
+                           STRING_OF(_("cannot read the server's answer, so only the proxy was told: %s"),
                                      session->unreadable.words));
         return true;
     }
     if (answer->status == STATUS_ERROR && !refusal_has_reason(answer)) {
-        session->on_notice(session, _("done only at the proxy: the server refuses it, and gives no reason"));
+        session->on_notice(session, _("the server refused without a reason, so only the proxy was told"));
         return true;
     }
     return answer->status == STATUS_ERROR && refusal_is_of_service(answer);

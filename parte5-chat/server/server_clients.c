@@ -572,8 +572,7 @@ static int open_key(struct token_key *key, const char *folder, struct error *err
         return token_key_from_text(key, text_of(secret), error);
     }
     if (folder == NULL) {
-        return error_set(error, ERROR_CONFIG,
-                         "JWT_SECRET is unset: servers with data of their own need the same one");
+        return error_set(error, ERROR_CONFIG, "JWT_SECRET is not set: give all servers the same secret");
     }
     return token_key_from_folder(key, folder, error);
 }

@@ -104,7 +104,7 @@ static int read_status(const struct field *field, struct text text, enum chat_st
     } else if (text_is(text, "OK") || text_is(text, "sucesso")) {
         *status = STATUS_OK;
     } else {
-        return error_set(error, ERROR_FIELD_VALUE, "%s: OK, sucesso or erro is allowed", field->name);
+        return error_set(error, ERROR_FIELD_VALUE, "%s must be OK, sucesso or erro", field->name);
     }
     return 0;
 }

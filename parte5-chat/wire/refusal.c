@@ -4,48 +4,72 @@
 #include "common/base/words.h"
 #include "parte5-chat/wire/chat_message_change.h"
 
-#include <ctype.h>
-#include <strings.h>
+/* Both texts are patterns (sentence.h) with the same holes. */
+struct reason {
+    const char *sent;  /* by the server; it must not change */
+    const char *shown; /* by our client */
+};
 
 /* Reasons that concern the request itself. */
-static const char *const rejections[] = {
-    N_("user %s has the name of a channel"),
-    N_("user %s exists already"),
-    N_("user %s is not known"),
-    N_("channel %s has the name of a user"),
-    N_("channel %s exists already"),
-    N_("channel %s does not exist"),
-    N_("message: %s bytes, at most %s are allowed"),
-    N_("%s bytes long, at most %s are allowed"),
-    N_("wrong user or password"), /* CHAT_WRONG_PASSWORD */
-    N_("too many wrong passwords: try again in %s s"),
-    N_("this chat has no passwords: login is all"),
-    N_("the token is another user's"),
-    N_("far more than a name and a password"),
-    N_("this channel does not exist"), /* CHAT_NO_CHANNEL */
-    NULL,
+static const struct reason rejections[] = {
+    {"user %s has the name of a channel", N_("%s is the name of a channel: choose another name")},
+    {"user %s exists already", N_("user %s already exists")},
+    {"user %s is not known", N_("user %s does not exist")},
+    {"channel %s has the name of a user", N_("%s is the name of a user: choose another name")},
+    {"channel %s exists already", N_("channel %s already exists")},
+    {"channel %s does not exist", N_("channel %s does not exist")},
+    {"message: %s bytes, at most %s are allowed", N_("the message has %s bytes; the limit is %s")},
+    {"password: %s bytes, at most %s are allowed", N_("the password has %s bytes; the limit is %s")},
+    {"%s bytes long, at most %s are allowed", N_("the request has %s bytes; the limit is %s")},
+    {CHAT_PASSWORD_NEEDED, N_("this chat requires a password")},
+    {CHAT_WRONG_PASSWORD, N_("wrong user or password")},
+    {"too many wrong passwords: try again in %s s", N_("too many wrong passwords: try again in %s s")},
+    {"this chat has no passwords: login is all", N_("this chat has no passwords: just log in")},
+    {"the token is another user's", N_("the token belongs to another user")},
+    {"far more than a name and a password", N_("the request is too large")},
+    {CHAT_NO_CHANNEL, N_("this channel does not exist")},
+    {NULL},
 };
 
 /* Reasons that concern the service. They say nothing about earlier attempts with the same request id. */
-static const char *const outages[] = {
-    N_("too many wait already"),
-    N_("no memory for that at this moment"),
-    N_("no server takes questions now"),                       /* CHAT_NO_SERVER */
-    N_("no primary at this moment: try again"),                /* CHAT_NO_PRIMARY */
-    N_("no server answers: it may have taken effect, or not"), /* CHAT_NO_ANSWER */
-    N_("nothing is written until these are back, which may have what was acknowledged last: %s"),
-    N_("nothing is written until more than half of all servers are there"), /* CHAT_NO_MAJORITY */
-    N_("the disk is full: nothing is written until there is room again"),   /* CHAT_DISK_FULL */
-    N_("the disk fails: nothing is written any more"),                      /* CHAT_DISK_LOST */
-    NULL,
+static const struct reason outages[] = {
+    {"too many wait already", N_("too many requests are waiting: try again later")},
+    {"no memory for that at this moment", N_("the server is out of memory: try again later")},
+    {CHAT_NO_SERVER, N_("no server is available")},
+    {CHAT_NO_PRIMARY, N_("there is no primary right now: try again")},
+    {CHAT_NO_ANSWER, N_("no server answered in time")},
+    {"nothing is written until these are back, which may have what was acknowledged last: %s",
+     N_("writes must wait for these servers, which may have the latest data: %s")},
+    {CHAT_NO_MAJORITY, N_("writes must wait until a majority of the servers is available")},
+    {CHAT_DISK_FULL, N_("the server's disk is full: writes resume when it has space")},
+    {CHAT_DISK_LOST, N_("the server's disk has failed, so it accepts no more writes")},
+    {NULL},
 };
+
+/* Returns NULL if the table lacks the reason. */
+static const struct reason *find_reason(const struct reason *table, struct text sent)
+{
+    for (const struct reason *reason = table; reason->sent != NULL; reason++) {
+        if (sentence_matches(reason->sent, sent)) {
+            return reason;
+        }
+    }
+    return NULL;
+}
 
 bool refusal_translate(struct text reason, struct buffer *out)
 {
-    const char *const *patterns = sentence_is_one_of(rejections, reason) ? rejections : outages;
+    const struct reason *known = find_reason(rejections, reason);
 
-    sentence_translate(patterns, reason, out);
-    return sentence_is_one_of(patterns, reason);
+    if (known == NULL) {
+        known = find_reason(outages, reason);
+    }
+    if (known == NULL) {
+        buffer_add_text(out, reason);
+        return false;
+    }
+    sentence_reword(known->sent, _(known->shown), reason, out);
+    return true;
 }
 
 struct text refusal_reason(const struct chat_message *answer)
@@ -53,52 +77,9 @@ struct text refusal_reason(const struct chat_message *answer)
     return answer->message.length > 0 ? answer->message : answer->description;
 }
 
-bool refusal_has_reason(const struct chat_message *answer)
-{
-    struct text reason = refusal_reason(answer);
-
-    for (size_t i = 0; i < reason.length; i++) {
-        if (isalpha((unsigned char)reason.bytes[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns the offset at which the reason first has one of the space-separated `stems`, or SIZE_MAX. Ignores
- * the case of ASCII letters. */
-static size_t find_mention(struct text reason, const char *stems)
-{
-    for (size_t at = 0; at < reason.length; at++) {
-        for (struct text rest = text_of(stems); rest.length > 0;) {
-            struct text stem = text_take(&rest, ' ');
-            if (stem.length <= reason.length - at &&
-                strncasecmp(reason.bytes + at, stem.bytes, stem.length) == 0) {
-                return at;
-            }
-        }
-    }
-    return SIZE_MAX;
-}
-
-/* The first thing that a reason names is its subject. In "no channel support", the second is only a name. */
-bool refusal_is_of_service(const struct chat_message *answer)
-{
-    struct text reason = refusal_reason(answer);
-    size_t service =
-        find_mention(reason, "servic serviç command comando operat operaç implement support suport");
-    size_t argument = find_mention(reason, "channel canal canais room sala user usu");
-
-    if (service != SIZE_MAX || argument != SIZE_MAX) {
-        return service < argument;
-    }
-    return find_mention(reason, "unknown unrecogni invalid request desconhec reconhec inválid requisi") !=
-           SIZE_MAX;
-}
-
 bool refusal_is_outage(const struct chat_message *answer)
 {
-    return sentence_is_one_of(outages, refusal_reason(answer));
+    return find_reason(outages, refusal_reason(answer)) != NULL;
 }
 
 bool refusal_is_possibly_done(const struct chat_message *answer)

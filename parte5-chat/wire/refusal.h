@@ -1,21 +1,15 @@
-/* Refusals. Their English texts are part of the protocol; the client translates them. */
+/* Refusals. Their English texts are part of the protocol; the client shows its own sentence for each. */
 #ifndef ORDEM_CHAT_REFUSAL_H
 #define ORDEM_CHAT_REFUSAL_H
 
 #include "parte5-chat/wire/chat_message.h"
 
-/* Appends the reason to `out` in the user's language. For an unknown reason, appends it unchanged and returns
- * false. */
+/* Appends the sentence for a reason to `out`, in the user's language. For an unknown reason, appends it
+ * unchanged and returns false. */
 bool refusal_translate(struct text reason, struct buffer *out);
 
 /* Returns the reason of a refusal, from the field that its service uses for it. */
 struct text refusal_reason(const struct chat_message *answer);
-
-/* True if the reason has a letter: a third-party server may give none, or only "?". */
-bool refusal_has_reason(const struct chat_message *answer);
-
-/* True if a third-party server's reason says, in English or Portuguese, that it does not know the service. */
-bool refusal_is_of_service(const struct chat_message *answer);
 
 /* True if the reason is a failure of the chat, and not a fault of the request. */
 bool refusal_is_outage(const struct chat_message *answer);

@@ -398,7 +398,7 @@ def test_our_client_shows_a_students_refusal_of_join():
         advice = 'if the server has no "subscribe", let it answer "unknown service"'
         prompt.expect("join nada", "refused: canal não existe", advice)
         prompt.expect("join vip", "refused: banned", advice)
-        prompt.expect("join mudo", "done only at the proxy: the server refuses it, and gives no reason", "OK")
+        prompt.expect("join mudo", "the server refused without a reason, so only the proxy was told", "OK")
         prompt.expect("join geral", "OK")
 
 
@@ -473,7 +473,7 @@ def test_our_client_names_what_it_cannot_read_in_an_answer():
             "REQUEST_TIMEOUT_MS": "200",
         }
         wait_until(
-            lambda: "not understood: status: OK, sucesso or erro"
+            lambda: "answer: status must be OK, sucesso or erro"
             in run_client("login ana\n", **settings).stderr,
             lambda: server.asked,
         )

@@ -142,7 +142,8 @@ static int send_now(struct zmq_socket *socket, const struct text *frames, size_t
 static int enqueue(struct zmq_socket *socket, const struct text *frames, size_t count, struct error *error)
 {
     if (socket->waiting_count == socket->options.waiting_max) {
-        return error_set(error, ERROR_FULL, "%zu messages wait to be sent already", socket->waiting_count);
+        return error_set(error, ERROR_FULL, "%zu messages are already waiting to be sent",
+                         socket->waiting_count);
     }
     struct zmq_message *message = memory_new(sizeof *message + texts_length(frames, count));
     message->count = count;
@@ -206,7 +207,7 @@ int zmq_hub_open(struct zmq_hub *hub, uv_loop_t *loop, struct error *error)
     program_raise_file_limit();
     *hub = (struct zmq_hub){.loop = loop, .context = zmq_ctx_new()};
     if (hub->context == NULL) {
-        return error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "ZeroMQ does not start");
+        return error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "cannot start ZeroMQ");
     }
     return 0;
 }
@@ -348,7 +349,7 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
         }
         return 0;
     }
-    error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "a ZeroMQ socket cannot be created");
+    error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "cannot create a ZeroMQ socket");
     if (socket->raw != NULL) {
         zmq_close(socket->raw);
     }
@@ -372,7 +373,7 @@ static int refuse_endpoint(const char *endpoint, int reason, struct error *error
         return error_set(error, ERROR_CONFIG, "\"%.200s\" is not an endpoint such as tcp://127.0.0.1:5555",
                          endpoint);
     }
-    return error_set_errno(error, ERROR_NETWORK, reason, "%.200s cannot be used", endpoint);
+    return error_set_errno(error, ERROR_NETWORK, reason, "cannot use %.200s", endpoint);
 }
 
 /* libzmq would truncate port 99999 to 34463. */
@@ -471,7 +472,7 @@ static int set_topic(struct zmq_socket *socket, int option, struct text topic, s
     if (zmq_setsockopt(socket->raw, option, topic.length > 0 ? topic.bytes : "", topic.length) == 0) {
         return 0;
     }
-    return error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "this topic cannot be subscribed to");
+    return error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "cannot subscribe to this topic");
 }
 
 int zmq_socket_subscribe(struct zmq_socket *socket, struct text topic, struct error *error)
@@ -487,7 +488,7 @@ int zmq_socket_unsubscribe(struct zmq_socket *socket, struct text topic, struct 
 int zmq_socket_send(struct zmq_socket *socket, const struct text *frames, size_t count, struct error *error)
 {
     if (socket->closing) {
-        return error_set(error, ERROR_NETWORK, "the peer is gone");
+        return error_set(error, ERROR_NETWORK, "the peer has disconnected");
     }
     schedule_turn(socket);
     int status = socket->waiting == NULL ? send_now(socket, frames, count) : EAGAIN;
@@ -501,7 +502,7 @@ int zmq_socket_send(struct zmq_socket *socket, const struct text *frames, size_t
         return error_set(error, ERROR_FULL, "the peer's queue is full");
     }
     if (status == EHOSTUNREACH) {
-        return error_set(error, ERROR_NETWORK, "the peer is gone");
+        return error_set(error, ERROR_NETWORK, "the peer has disconnected");
     }
-    return error_set_because(error, ERROR_NETWORK, zmq_strerror(status), "a message cannot be sent");
+    return error_set_because(error, ERROR_NETWORK, zmq_strerror(status), "cannot send a message");
 }

@@ -63,7 +63,7 @@ void chat_after_step(unsigned server, enum step_end end)
         kill_all();
         start_dead_servers(NO_PROCESS);
     } else if (end == STEP_ENDED && ++chat.exits == EXITS_MAX) {
-        recorder_violation(FAILURE_STALL, _("%s exits again and again"), name_of(server));
+        recorder_violation(FAILURE_STALL, _("%s keeps exiting"), name_of(server));
     } else if (end == STEP_ENDED) {
         world_start(server);
     }
@@ -275,7 +275,7 @@ static void begin(void)
     chat.settled_at_us = 0;
     for (unsigned server = 0; server < world.count; server++) {
         if (world_listener(server, ADDRESS_REQUESTS) != NULL) {
-            TELL(name_of(server), _("%s has connected to the broker, and so gets requests"), name_of(server));
+            TELL(name_of(server), _("%s is connected to the broker and takes requests"), name_of(server));
         }
     }
 }

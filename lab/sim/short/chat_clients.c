@@ -125,7 +125,7 @@ static void judge_history(const cJSON *answer, const char *server, const char *c
         unsigned lost = (unsigned)__builtin_ctz(chat.acknowledged & of_channel & ~listed);
         cite_with_history(lost);
         recorder_violation(FAILURE_DISAGREEMENT,
-                           _("The post %c was acknowledged, and the history of %s lacks it"),
+                           _("The post %c was acknowledged, but the history of %s lacks it"),
                            text_of_post(lost), server);
     } else if (too_early != POSTS_MAX) {
         cite_with_history(too_early);
@@ -182,7 +182,7 @@ void clients_on_act(unsigned server, const struct act *act, struct text bytes)
     if (act->kind == ACT_SEND && strcmp(act->address, ADDRESS_ANSWERS) == 0) {
         on_answer(server, act->number, bytes);
     } else if (act->kind == ACT_LISTEN && strcmp(act->address, ADDRESS_REQUESTS) == 0) {
-        TELL(name_of(server), _("%s connects to the broker, and so gets requests"), name_of(server));
+        TELL(name_of(server), _("%s connects to the broker and starts taking requests"), name_of(server));
     }
 }
 

@@ -148,8 +148,8 @@ static void add_value(struct buffer *out, const cJSON *value)
     } else if (cJSON_IsArray(value)) {
         buffer_add_char(out, '[');
         for (const cJSON *item = value->child; item != NULL; item = item->next) {
-            separate(out);
             add_value(out, item);
+            buffer_add_string(out, item->next != NULL ? ", " : "");
         }
         buffer_add_char(out, ']');
     } else if (cJSON_IsString(value)) {

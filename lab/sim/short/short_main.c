@@ -107,7 +107,7 @@ static void print_level(const struct trial *trial)
         cluster_print_held(tally);
     }
     if (tally.broken == 0 && trial->search->sum.ran_out_of_time) {
-        puts(_("    The lab left out runs, because this program is slow. Is a timer too short?"));
+        puts(_("    The lab skipped runs, because this program is slow. Is a timer too short?"));
     }
     fflush(stdout);
 }

@@ -273,7 +273,7 @@ void story_tell_kill(unsigned process, const struct act *act, bool has_happened)
     }
     content_words((struct text){mailbox->bytes + act->start, act->length}, words);
     if (act->kind == ACT_FILE_CALL) {
-        TELL(name, _("%s is killed just after its call of %.*s"), name, (int)act->length,
+        TELL(name, _("%s is killed just after calling %.*s"), name, (int)act->length,
              mailbox->bytes + act->start);
     } else if (act->kind == ACT_DELIVER && has_happened) {
         TELL(name, _("%s is killed just after that"), name);

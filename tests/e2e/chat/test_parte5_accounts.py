@@ -353,7 +353,7 @@ def test_invalid_settings_of_accounts_are_refused():
             ({"ACCOUNTS": "maybe"}, "ACCOUNTS"),
             ({"JWT_SECRET": "x" * 31}, "JWT_SECRET"),
             ({"TOKEN_HOURS": "0"}, "TOKEN_HOURS"),
-            ({"SERVERS": two}, "JWT_SECRET is unset"),
+            ({"SERVERS": two}, "JWT_SECRET is not set"),
         ):
             process = Process("server", **(right | settings))
             process.expect_refusal(name)
@@ -396,13 +396,13 @@ def test_our_client_logs_in_from_a_script():
         )
         assert status == 1, shown
         assert shown == [
-            "login first",
+            "log in first: type login NAME",
             "an argument is missing: type register NAME PASSWORD",
-            "refused: user ana exists already",
-            "refused: a password is needed",
+            "refused: user ana already exists",
+            "refused: this chat requires a password",
             "refused: wrong user or password",
             "refused: wrong user or password",
-            "login first",
+            "log in first: type login NAME",
             "OK",
             "ana",
         ], shown
@@ -410,7 +410,7 @@ def test_our_client_logs_in_from_a_script():
     with Chat(1) as chat:  # without accounts, the server ignores a password
         shown, status = typed(chat, "register ana x", "login ana", "login ana x", "users", **PATIENT_CLIENT)
         assert status == 1, shown
-        assert shown == ["refused: this chat has no passwords: login is all", "OK", "OK", "ana"], shown
+        assert shown == ["refused: this chat has no passwords: just log in", "OK", "OK", "ana"], shown
         done = run_client(
             'login Ana Silva\nlogin\u00a0"Rui Lima"\u00a0\nusers\n', **chat.addresses(), **PATIENT_CLIENT
         )
@@ -508,8 +508,8 @@ def test_a_client_and_a_bot_log_in_again_when_their_tokens_become_invalid():
         chat.start_server(1)
         wait_for_posts(bots)
 
-        prompt.expect("pub geral oi", "your login has expired: login again")
-        prompt.expect("pub geral oi", "login first")
+        prompt.expect("pub geral oi", "your login has expired: log in again")
+        prompt.expect("pub geral oi", "log in first: type login NAME")
         prompt.expect("register rui another", "OK")
         prompt.expect("login rui another", "OK")
         prompt.expect("pub geral oi", "OK")

@@ -144,7 +144,7 @@ def test_names_have_several_words_and_a_history_several_pages():
             "recusado: o canal sala não existe",
             "recusado: este canal não existe",
             "recusado: canal: contém um separador de caminho",
-            "recusado: o canal ana tem o nome de um usuário",
+            "recusado: ana é o nome de um usuário: escolha outro nome",
         ], shown
 
         shown, status = run_script(chat, b"sync_time", **PORTUGUESE)
@@ -274,17 +274,22 @@ def test_invalid_publications_are_discarded():
 
 def test_a_write_that_is_possibly_done_keeps_its_id_when_it_is_typed_again():
     full = "the disk is full: nothing is written until there is room again"
+    full_shown = "the server's disk is full: writes resume when it has space"
     # The typed line, the fields of the broker's answer, and the client's output.
     steps = [
         ("login ana", {"status": "OK"}, "OK"),
         ("pub sala a", {"message": "busy", "outcome": "possibly done"}, "possibly done: busy"),
-        ("pub sala b", {"message": full}, f"possibly done: {full}"),  # from a server that sends no outcome
+        (
+            "pub sala b",
+            {"message": full},
+            f"possibly done: {full_shown}",
+        ),  # from a server that sends no outcome
         ("pub sala c", {"message": "never", "outcome": "not done"}, "refused: never"),
         *((f"pub sala {text}", {"status": "OK"}, "OK") for text in "abca"),
         (
             "pub sala d",
             {"message": "no valid token: log in", "outcome": "not done"},
-            "your login has expired: login again",
+            "your login has expired: log in again",
         ),
         ("login ana", {"status": "OK"}, "OK"),
         ("pub sala d", {"status": "OK"}, "OK"),

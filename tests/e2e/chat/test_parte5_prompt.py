@@ -45,13 +45,13 @@ def test_our_client_runs_each_command_in_both_encodings():
         )
         assert status == 1, shown
         assert shown == [
-            "login first",
+            "log in first: type login NAME",
             'no such command "fly": help shows the commands',
             "an argument is missing: type login NAME",
             "refused: user: holds a path separator",
             "OK",
             "refused: channel nowhere does not exist",
-            "refused: user nobody is not known",
+            "refused: user nobody does not exist",
         ], shown
 
 

@@ -5,6 +5,7 @@ import contextlib
 import os
 import shutil
 import sys
+import threading
 import time
 import uuid
 
@@ -15,6 +16,8 @@ from chat import Chat
 from chat_client import Socket, context
 from chat_prompt import Prompt
 from chat_steps import create_ana_and_geral, post, posts_in, publish_many, texts
+from logs import read_log
+from machines import classroom
 from ordem import LIMIT, paused, wait_until
 from ports import hold_port
 from tap import main
@@ -159,6 +162,29 @@ def long_after_a_long_absence_the_client_shows_the_latest_posts_and_counts_the_o
             post_burst(chat, MISSED_MAX + 1500)
         expect_posts(prompt, range(1500, MISSED_MAX + 1500))
         assert "geral: skipped 1500 older messages" in prompt.shown
+
+
+def long_a_client_that_was_offline_catches_up_over_a_slow_link():
+    with classroom() as (desk, laptop):
+        for role in ("broker", "proxy", "reference", "server"):
+            member = desk.start(f"build/parte5 {role}", SERVERS="server1=127.0.0.1:5560")
+        wait_until(lambda: read_log(member.log, "elect"), "a primary")
+        client = laptop.start(
+            "build/parte5 client", BROKER=f"{desk.address}:5555", PROXY=f"{desk.address}:5558"
+        )
+        shown = []
+        threading.Thread(target=shown.extend, args=[client.stdout], daemon=True).start()
+        print("login bia\ncreate sala\njoin sala", file=client.stdin, flush=True)
+        wait_until(lambda: shown == ["OK\n"] * 3, lambda: shown)
+
+        posts = [f"{number} {'.' * 1000}\n" for number in range(1000)]
+        with laptop.offline():
+            script = "login ana\n" + "".join(f"pub sala {text}" for text in posts)
+            desk.start("build/parte5 client").communicate(script, 5 * LIMIT)
+            wait_until(lambda: not laptop.run("ss", "-Htn", "state", "established"), "the connections end")
+            laptop.limit_rate("1mbit")
+        wait_until(lambda: len(shown) >= 3 + len(posts), lambda: len(shown))
+        assert shown[3:] == [f"[sala] ana: {text}" for text in posts]
 
 
 # ---- logs whose numbers go back ----

@@ -451,7 +451,7 @@ def test_an_invalid_endpoint_is_refused():
             text=True,
             timeout=LIMIT,
         )
-        assert run.stderr == f"network: {probe.endpoint} cannot be used: Address already in use\n"
+        assert run.stderr == f"network: cannot use {probe.endpoint}: Address already in use\n"
 
 
 def use_own_names(folder, hosts):

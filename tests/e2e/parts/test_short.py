@@ -356,7 +356,7 @@ def long_a_command_of_an_earlier_life_does_not_stand_in_for_a_new_one():
         ana = group.short("ana")
         for _ in range(2):
             channel.basic_publish("kv3_ordered", "", json.dumps(COMMAND | {"sender_id": "ana", "seq": 1}))
-        ana.wait_for_text("this node has it already")
+        ana.wait_for_text("this node already has it")
         ana.type("SET x 2\nEXIT")
         assert ana.process.wait(LIMIT) == 1 and "never delivered: 1" in ana.screen(), ana.screen()
 
@@ -449,8 +449,8 @@ def test_a_bad_line_gets_a_message_and_changes_nothing():
             ("SET x café".encode("latin-1"), "not valid UTF-8"),
             ("SET x 1".encode("utf-16-le"), "must be UTF-8 text"),
             ("SET x " + "v" * 100000, "at most 4000 bytes"),
-            ("SET " + "k" * 257 + " 1", "a key has 1 to 256 bytes"),
-            ("SET \x07 1", "a key has 1 to 256 bytes, and no control characters"),
+            ("SET " + "k" * 257 + " 1", "a key must have 1 to 256 bytes"),
+            ("SET \x07 1", "a key must have 1 to 256 bytes, and no control characters"),
             ("SET x 1\x1b[D2", "The arrow keys do not work here"),
         ):
             before = ana.screen().count(words)

@@ -19,7 +19,7 @@ void *__wrap_malloc(size_t size)
 
     total += size < poisoned_max ? size : poisoned_max;
     if (total > MEMORY_MAX) {
-        inside_refuse(_("This process allocates memory without end. Does a loop not stop?"));
+        inside_refuse(_("This process keeps allocating memory. Is there an endless loop?"));
     }
     void *memory = __real_malloc(size);
     return memory != NULL ? memset(memory, POISON, size < poisoned_max ? size : poisoned_max) : NULL;

@@ -57,7 +57,7 @@ static void report(struct act act, const char *bytes)
         inside_give_up(_("A message has more than 64 KiB."));
     }
     if (mailbox->act_count == MAILBOX_ACTS_MAX || mailbox->byte_count + act.length > MAILBOX_BYTES_MAX) {
-        inside_refuse(_("One step sends or delivers without end. Does a loop not stop?"));
+        inside_refuse(_("One step keeps sending or delivering. Is there an endless loop?"));
     }
     act.start = mailbox->byte_count;
     memcpy(mailbox->bytes + act.start, bytes, act.length);
@@ -164,7 +164,7 @@ void inside_listen(const char *address, inside_receiver *receive, void *context)
     struct act act = {ACT_LISTEN, .number = find_listener(context)};
 
     if (act.number == LISTENERS_MAX) {
-        inside_give_up(_("This process listens at too many queues or sockets."));
+        inside_give_up(_("This process listens on too many queues or sockets."));
     }
     if (act.number == listener_count) {
         listeners[listener_count++] = (struct listener){receive, context};

@@ -325,7 +325,7 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
 {
     (void)loop;
     if (mode != UV_RUN_DEFAULT) {
-        inside_give_up(_("The simulation cannot wait inside a function. Return, and go on in a handler."));
+        inside_give_up(_("The simulation cannot wait inside a function. Return, and continue in a handler."));
     }
     for (finish_step(); !is_stopped; finish_step()) {
         const struct step_event *event = inside_await_event(running_count > 0 ? running[0].due_us : NO_TIMER);

@@ -62,7 +62,7 @@ void *zmq_socket(void *context, int type_)
 
     (void)context;
     if (type_ != ZMQ_PUB && type_ != ZMQ_SUB && type_ != ZMQ_REP) {
-        inside_give_up(_("In the simulation, servers talk to each other only by ZMQ_PUB and ZMQ_SUB."));
+        inside_give_up(_("In the simulation, servers must communicate through ZMQ_PUB and ZMQ_SUB."));
     }
     *socket = (struct socket){.type = type_};
     return socket;
@@ -122,7 +122,7 @@ int zmq_connect(void *s_, const char *addr_)
 int zmq_bind(void *s_, const char *addr_)
 {
     if (((struct socket *)s_)->type == ZMQ_REP) {
-        inside_give_up(_("In the simulation, servers talk to each other only by ZMQ_PUB and ZMQ_SUB."));
+        inside_give_up(_("In the simulation, servers must communicate through ZMQ_PUB and ZMQ_SUB."));
     }
     return zmq_connect(s_, addr_);
 }
@@ -290,7 +290,7 @@ int zmq_poll(zmq_pollitem_t *items_, int nitems_, long timeout_)
         ready += items_[i].revents != 0;
     }
     if (ready == 0 && timeout_ != 0) {
-        inside_give_up(_("The simulation cannot wait inside a function. Return, and go on in a handler."));
+        inside_give_up(_("The simulation cannot wait inside a function. Return, and continue in a handler."));
     }
     return ready;
 }

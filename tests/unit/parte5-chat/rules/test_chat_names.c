@@ -118,7 +118,7 @@ static void a_page_after_an_unknown_name_is_refused(void **state)
 
 /* ---- refusals ---- */
 
-/* The rule's refusal is in the table, and is unchanged in English. */
+/* The rule's refusal is in the table, and the sentence for it has no hole left. */
 static void assert_translatable(const struct chat *chat, struct change change)
 {
     struct error error;
@@ -129,7 +129,7 @@ static void assert_translatable(const struct chat *chat, struct change change)
     if (!refusal_translate(text_of(error.text), &out)) {
         fail_msg("\"%s\" has no translation in refusal.c", error.text);
     }
-    assert_text_equal(buffer_text(&out), text_of(error.text));
+    assert_null(strchr(buffer_string(&out), '%'));
     buffer_free(&out);
 }
 
@@ -172,9 +172,19 @@ static void every_fixed_refusal_of_the_protocol_can_be_translated(void **state)
     for (size_t i = 0; i < COUNT_OF(fixed); i++) {
         struct buffer out = {0};
         assert_true(refusal_translate(text_of(fixed[i]), &out));
-        assert_text_equal(buffer_text(&out), text_of(fixed[i]));
+        assert_true(out.length > 0);
         buffer_free(&out);
     }
+}
+
+static void the_shown_sentence_keeps_the_numbers_of_the_reason(void **state)
+{
+    (void)state;
+    struct buffer out = {0};
+
+    assert_true(refusal_translate(TEXT("message: 20000 bytes, at most 16384 are allowed"), &out));
+    assert_string_equal(buffer_string(&out), "the message has 20000 bytes; the limit is 16384");
+    buffer_free(&out);
 }
 
 static void an_unknown_reason_is_unchanged(void **state)
@@ -195,4 +205,5 @@ UNIT_MAIN(cmocka_unit_test(names_come_in_pages_that_fit),
           cmocka_unit_test(a_page_after_an_unknown_name_is_refused),
           cmocka_unit_test(every_refusal_of_the_rules_can_be_translated),
           cmocka_unit_test(every_fixed_refusal_of_the_protocol_can_be_translated),
+          cmocka_unit_test(the_shown_sentence_keeps_the_numbers_of_the_reason),
           cmocka_unit_test(an_unknown_reason_is_unchanged))

@@ -1,6 +1,7 @@
 /* parte5-chat/wire/chat_message: errors name their cause, and an invalid request can be answered. */
 #include "parte5-chat/rules/chat.h"
 #include "parte5-chat/rules/names.h"
+#include "parte5-chat/wire/foreign_refusal.h"
 #include "parte5-chat/wire/refusal.h"
 
 #include "tests/unit/unit_chat.h"
