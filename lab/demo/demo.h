@@ -28,7 +28,9 @@ struct demo_run {
     struct run_options options;
     size_t row; /* of the matrix */
     enum demo_stage stage;
-    bool own_broker; /* the run kills RabbitMQ, so it needs a private one */
+    bool own_broker;    /* the run kills RabbitMQ, so it needs a private one */
+    enum promise drill; /* the cell that the run fills, if it is a drill */
+    bool is_spare;      /* it runs only if the drill before it has missed an expected violation */
     enum { CHILD_WAITS, CHILD_RUNS, CHILD_ENDED } state;
     unsigned attempts;
     struct child child;

@@ -24,7 +24,7 @@ void environment_free(struct environment *environment);
 
 /* ---- processes ---- */
 
-#define CHILD_WORDS_MAX 12 /* the program, its arguments, and the NULL */
+#define CHILD_WORDS_MAX 40 /* the program, its arguments, and the NULL */
 
 struct child {
     uv_process_t process;

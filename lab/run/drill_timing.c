@@ -2,6 +2,7 @@
 #include "lab/run/drill_timing.h"
 
 #define SILENCE_MS 10000
+#define SAMPLE_MS  25 /* between two looks at the members' states in /proc, which are expensive */
 
 /* The wait for deliveries comes this long before the kill. The replicas need that time to acknowledge them to
  * the broker, which would otherwise deliver them again. */
@@ -65,8 +66,12 @@ void drill_observe(struct drill_timing *timing, struct clients *clients, const s
 {
     /* The members' time-outs also run while the lab is paused, so this is not the host's clock. */
     uint64_t now_ms = uv_now(&clients->group->host->loop);
-    bool is_stalled = group_is_stalled(clients->group);
 
+    if (now_ms >= timing->sampled_ms + SAMPLE_MS) {
+        timing->is_stalled = group_is_stalled(clients->group);
+        timing->sampled_ms = now_ms;
+    }
+    bool is_stalled = timing->is_stalled;
     follow_outage(timing, next->action == SCHEDULE_RESTART, now_ms, is_stalled);
     follow_silence(timing, lacks_evidence(timing, clients, in_ms), clients->answered, now_ms, is_stalled);
 }

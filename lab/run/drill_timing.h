@@ -17,7 +17,9 @@ struct drill_timing {
     struct patience silence; /* since the wait began, or since its latest answer */
     bool is_down;            /* between the kill and the restart */
     struct patience outage;  /* since the kill */
-    bool has_stopped;        /* the group left the clients without an answer, although it could work */
+    bool is_stalled;         /* the result of group_is_stalled at `sampled_ms` */
+    uint64_t sampled_ms;
+    bool has_stopped; /* the group left the clients without an answer, although it could work */
 };
 
 /* Call it in each turn until the last event. `next` is the first that has not happened, due in `in_ms`. */

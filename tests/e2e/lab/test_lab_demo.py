@@ -330,13 +330,13 @@ esac
 """
 
 
-def demo_of_mock(part: str, script: str, *options: str) -> tuple[int, str]:
+def demo_of_mock(part: str, script: str, *options: str, size: str = "--quick") -> tuple[int, str]:
     with scratch_folder() as path:
         shutil.copy(program("lab"), path)
         Path(path, part).write_text(script)
         Path(path, part).chmod(0o755)
         done = subprocess.run(
-            [f"{path}/lab", "demo", "--quick", "--out", f"{path}/demo", *options],
+            [f"{path}/lab", "demo", size, "--out", f"{path}/demo", *options],
             capture_output=True,
             text=True,
             timeout=LIMIT,
@@ -350,6 +350,15 @@ def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
         status, words = demo_of_mock("parte1", SLOW_READER.format(program=program("parte1")), *options)
         assert status == expected, words
         assert re.search(r"Not measured: parte1 \(survives a node\)\. .* too slow \(load \d+,", words), words
+
+
+def long_only_a_counterexample_ends_the_drills_early():
+    wrappers = {(1, 0): '#!/bin/sh\nexec "{program}" "$@"\n', (0, 3): SLOW_READER}
+    for expected, script in wrappers.items():
+        script = script.format(program=program("parte1"))
+        _, words = demo_of_mock("parte1", script, "--json", size="--seeds=1")
+        cell = json.loads(words)["rows"][0]["cells"]["survives_node"]
+        assert (cell["violated_runs"], cell["unknown_runs"]) == expected, cell
 
 
 def demo_of_parte1(*options: str) -> tuple[int, str]:
@@ -392,7 +401,7 @@ def test_ctrl_c_ends_all_runs_and_the_broker():
             stderr=subprocess.PIPE,
             env=os.environ | {"ORDEM_TEST": marker, "AMQP_URL": ""},
         )
-        wait_until(lambda: any(name.startswith("parte1-") for name in os.listdir(folder)), "the first run")
+        wait_until(lambda: any(name.startswith("paxos-") for name in os.listdir(folder)), "the first run")
 
         process.send_signal(signal.SIGINT)
         process.communicate(timeout=LIMIT)
