@@ -4,7 +4,9 @@
 
 #include <stddef.h>
 
-/* The window is as long as the array, so each number in the window has a place of its own. */
+int64_t hold_back_window = HOLD_BACK_MAX;
+
+/* The window is no longer than the array, so each number in the window has a place of its own. */
 static size_t place_of(int64_t seq)
 {
     return (size_t)seq % HOLD_BACK_MAX;
@@ -12,7 +14,7 @@ static size_t place_of(int64_t seq)
 
 bool hold_back_put(struct hold_back *held, struct message *message, int64_t next_seq)
 {
-    bool is_in_window = message->seq >= next_seq && message->seq - next_seq < HOLD_BACK_MAX;
+    bool is_in_window = message->seq >= next_seq && message->seq - next_seq < hold_back_window;
 
     if (!is_in_window || held->places[place_of(message->seq)] != NULL) {
         return false;

@@ -11,6 +11,9 @@
 
 #define HOLD_BACK_MAX 4096
 
+/* HOLD_BACK_MAX. Only a simulation lowers it, so that a few commands overflow the window. */
+extern int64_t hold_back_window;
+
 /* Initialise with zeros. */
 struct hold_back {
     struct message *places[HOLD_BACK_MAX]; /* indexed by seq modulo HOLD_BACK_MAX; NULL, or a reference */

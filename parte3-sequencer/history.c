@@ -2,9 +2,11 @@
  * them to restore its counter, to replay commands, and to detect that another sequencer has run. No I/O. */
 #include "history.h"
 
+unsigned history_length = SEQUENCER_HISTORY_MAX;
+
 void history_add(struct history *history, struct message *message, bool safe)
 {
-    size_t at = (size_t)(message->seq % SEQUENCER_HISTORY_MAX);
+    size_t at = (size_t)(message->seq % history_length);
     struct message **place = &history->last[at];
 
     if (*place == NULL || (*place)->seq < message->seq) {
@@ -21,7 +23,7 @@ void history_add(struct history *history, struct message *message, bool safe)
 
 struct message *history_find(const struct history *history, int64_t seq)
 {
-    struct message *message = history->last[seq % SEQUENCER_HISTORY_MAX];
+    struct message *message = history->last[seq % history_length];
 
     return message != NULL && message->seq == seq ? message : NULL;
 }
@@ -31,7 +33,7 @@ struct message *history_find_unsafe(const struct history *history, const struct 
 {
     int64_t seq;
 
-    if (!recent_find(&sequencer->ordered, message_uuid, &seq) || history->safe[seq % SEQUENCER_HISTORY_MAX]) {
+    if (!recent_find(&sequencer->ordered, message_uuid, &seq) || history->safe[seq % history_length]) {
         return NULL;
     }
     return history_find(history, seq);
@@ -53,7 +55,7 @@ void history_restore(const struct history *history, struct sequencer *sequencer)
 {
     sequencer_free(sequencer);
     sequencer_init(sequencer);
-    for (size_t i = 0; i < SEQUENCER_HISTORY_MAX; i++) {
+    for (size_t i = 0; i < history_length; i++) {
         if (history->last[i] != NULL) {
             sequencer_remember(sequencer, history->last[i]);
         }
@@ -62,7 +64,7 @@ void history_restore(const struct history *history, struct sequencer *sequencer)
 
 void history_free(struct history *history)
 {
-    for (size_t i = 0; i < SEQUENCER_HISTORY_MAX; i++) {
+    for (size_t i = 0; i < history_length; i++) {
         message_unref(history->last[i]);
     }
 }

@@ -6,6 +6,9 @@
 
 #define SEQUENCER_HISTORY_MAX 4096 /* length of the broker's history queue */
 
+/* SEQUENCER_HISTORY_MAX. Only a simulation lowers it, so that a few commands overflow the history. */
+extern unsigned history_length;
+
 /* Initialise with zeros. */
 struct history {
     int64_t last_seq;                            /* the highest number that the broker has */

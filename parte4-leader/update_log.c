@@ -72,7 +72,7 @@ static int take_update(void *owner, sqlite3_stmt *row, struct error *error)
         return 0;
     }
     if (seq != log->seq + 1) {
-        return error_set(error, ERROR_FILE, "the log of updates goes on with %lld after %lld: it is damaged",
+        return error_set(error, ERROR_FILE, "the log of updates is damaged: update %lld follows update %lld",
                          (long long)seq, (long long)log->seq);
     }
     log->seq = seq;

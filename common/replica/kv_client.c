@@ -425,7 +425,8 @@ static int read_arguments(struct kv_client *client, int argc, char **argv)
             client->target = argv[++i];
         } else if (strcmp(argv[i], "--timeout") == 0 && has_value) {
             if (!command_timeout_read(argv[++i], &client->timeout_ms)) {
-                return refuse(client->program, _("--timeout takes seconds, from 0.001 to 86400"));
+                return refuse(client->program,
+                              _("--timeout must be a number of seconds from 0.001 to 86400"));
             }
         } else if (strcmp(argv[i], "--json") == 0) {
             client->json = true;

@@ -78,6 +78,10 @@ struct kv_service {
 int kv_service_open(struct kv_service *service, uv_loop_t *loop, struct log *log, struct text node,
                     uint16_t default_port, struct error *error);
 
+/* Puts this name or address of the machine into `address`, unless RPC_HOST names one. It begins as the host
+ * name. */
+void kv_service_set_host(struct kv_service *service, const char *machine);
+
 void kv_call_reply(struct grpc_call *call, const struct kv_reply *reply);
 
 /* Answers new requests with UNAVAILABLE. Open calls get KV_SERVICE_GRACE_MS. */

@@ -17,6 +17,7 @@ struct transfer {
     struct recovery *recovery;
     char *queue;
     int64_t epoch, seq;
+    struct store_summary store;
     struct buffer snapshot;
     struct buffer recent; /* the ids of the last commands in the snapshot */
     bool in_pieces;       /* each piece waits for the confirm of the previous one */
@@ -49,18 +50,25 @@ static void ignore_result(struct amqp_publish *publish, int code)
 static struct amqp_publish untracked = {.expendable = true, .on_done = ignore_result};
 
 /* Writes the members that all notes share. publish_note closes the object. */
-static void begin_note(struct recovery *recovery, const char *type, int64_t epoch, int64_t seq)
+static void begin_note(struct recovery *recovery, const char *type, int64_t epoch, int64_t seq,
+                       struct store_summary store)
 {
     buffer_clear(&recovery->out);
     json_add_string(&recovery->out, "{\"type\":", text_of(type));
     json_add_string(&recovery->out, ",\"node\":", recovery->node);
     json_add_int(&recovery->out, ",\"epoch\":", epoch);
     json_add_int(&recovery->out, strcmp(type, "ask") == 0 ? ",\"from_seq\":" : ",\"seq\":", seq);
+    if (store.skipped != SUMMARY_UNKNOWN) {
+        json_add_int(&recovery->out, ",\"skipped\":", store.skipped);
+    }
+    if (store.digest != SUMMARY_UNKNOWN) {
+        json_add_int(&recovery->out, ",\"digest\":", store.digest);
+    }
 }
 
 void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq)
 {
-    begin_note(recovery, "ask", epoch, from_seq);
+    begin_note(recovery, "ask", epoch, from_seq, recovery->store);
     buffer_add_string(&recovery->out, ",\"pieces\":true");
     (void)publish_note(recovery, &untracked, recovery->exchange, "");
 }
@@ -69,7 +77,7 @@ void recovery_report(struct recovery *recovery, const struct recovery_note *note
 {
     char *queue = memory_copy_text(note->reply_to.bytes, note->reply_to.length);
 
-    begin_note(recovery, "has", epoch, seq);
+    begin_note(recovery, "has", epoch, seq, recovery->store);
     (void)publish_note(recovery, &untracked, "", queue);
     amqp_link_hurry(recovery->link); /* the caller may go on to build a large snapshot */
     free(queue);
@@ -77,10 +85,16 @@ void recovery_report(struct recovery *recovery, const struct recovery_note *note
 
 void recovery_announce(struct recovery *recovery, int64_t epoch, int64_t seq, const char *address)
 {
-    begin_note(recovery, "leader", epoch, seq);
+    begin_note(recovery, "leader", epoch, seq, recovery->store);
     if (address[0] != '\0') {
         json_add_string(&recovery->out, ",\"address\":", text_of(address));
     }
+    (void)publish_note(recovery, &untracked, recovery->exchange, "");
+}
+
+void recovery_dispute(struct recovery *recovery, int64_t epoch, int64_t seq)
+{
+    begin_note(recovery, "differs", epoch, seq, recovery->store);
     (void)publish_note(recovery, &untracked, recovery->exchange, "");
 }
 
@@ -110,7 +124,8 @@ static void send_next(struct transfer *transfer)
     struct recovery *recovery = transfer->recovery;
     struct text text = buffer_text(&transfer->snapshot);
 
-    begin_note(recovery, transfer->in_pieces ? "piece" : "state", transfer->epoch, transfer->seq);
+    begin_note(recovery, transfer->in_pieces ? "piece" : "state", transfer->epoch, transfer->seq,
+               transfer->store);
     if (transfer->in_pieces) {
         buffer_add_format(&recovery->out, ",\"at\":%zu,\"size\":%zu", transfer->sent_bytes, text.length);
         text = piece_cut(text, transfer->sent_bytes);
@@ -165,6 +180,7 @@ void recovery_answer(struct recovery *recovery, const struct recovery_note *ask,
                                   .queue = memory_copy_text(ask->reply_to.bytes, ask->reply_to.length),
                                   .epoch = epoch,
                                   .seq = seq,
+                                  .store = recovery->store,
                                   .in_pieces = in_pieces};
     buffer_add_text(&transfer->snapshot, snapshot);
     /* A node that takes no pieces is too old to read the ids, and its one message must stay small. */
@@ -183,10 +199,11 @@ static const struct json_member *require(const struct json_object *note, const c
     const struct json_member *member = json_object_get(note, name);
 
     if (member == NULL) {
-        error_set(error, ERROR_FIELD_MISSING, "%s is missing in a note between nodes", name);
+        error_set(error, ERROR_FIELD_MISSING, "a recovery message has no \"%s\"", name);
     } else if (member->kind != kind) {
-        error_set(error, ERROR_FIELD_TYPE, "%s of a note between nodes is of type %s, it must be of type %s",
-                  name, json_kind_name(member->kind), json_kind_name(kind));
+        error_set(error, ERROR_FIELD_TYPE,
+                  "\"%s\" in a recovery message is of type %s: it must be of type %s", name,
+                  json_kind_name(member->kind), json_kind_name(kind));
         member = NULL;
     }
     return member;
@@ -200,9 +217,16 @@ static int read_count(const struct json_object *note, const char *name, int64_t 
         return error->code;
     }
     if (!text_to_int(member->text, 0, COUNT_MAX, count)) {
-        return error_set(error, ERROR_FIELD_VALUE, "%s of a note between nodes is not a count", name);
+        return error_set(error, ERROR_FIELD_VALUE,
+                         "\"%s\" in a recovery message must be a whole number, 0 or more", name);
     }
     return 0;
+}
+
+static int read_summary(const struct json_object *note, const char *name, int64_t *count, struct error *error)
+{
+    *count = SUMMARY_UNKNOWN;
+    return json_object_get(note, name) != NULL ? read_count(note, name, count, error) : 0;
 }
 
 static int read_node(const struct json_object *object, struct recovery_note *note, struct error *error)
@@ -214,7 +238,7 @@ static int read_node(const struct json_object *object, struct recovery_note *not
     }
     note->node = node->text;
     if (!config_is_node_id(node->text)) {
-        return error_set(error, ERROR_FIELD_VALUE, "node of a note between nodes is not a node's name");
+        return error_set(error, ERROR_FIELD_VALUE, "a recovery message has an invalid \"node\"");
     }
     return 0;
 }
@@ -227,7 +251,7 @@ static int read_recent(const struct json_object *object, struct recovery_note *n
         return 0;
     }
     if (recent->kind != JSON_STRING || !recent_is_list(recent->text)) {
-        return error_set(error, ERROR_FIELD_VALUE, "recent of a note between nodes is not a list of ids");
+        return error_set(error, ERROR_FIELD_VALUE, "\"recent\" in a recovery message must be a list of ids");
     }
     note->recent = recent->text;
     return 0;
@@ -246,6 +270,8 @@ static int read_note(const struct recovery *recovery, struct text type, struct r
     note->takes_pieces = pieces != NULL && text_is(pieces->text, "true");
     if (read_node(object, note, error) != 0 || read_count(object, "epoch", &note->epoch, error) != 0 ||
         read_count(object, is_ask ? "from_seq" : "seq", &note->seq, error) != 0 ||
+        read_summary(object, "skipped", &note->store.skipped, error) != 0 ||
+        read_summary(object, "digest", &note->store.digest, error) != 0 ||
         read_recent(object, note, error) != 0) {
         return error->code;
     }
@@ -324,6 +350,8 @@ int recovery_receive(struct recovery *recovery, const struct amqp_delivery *deli
         pass_note(recovery, NOTE_REPORT, &note);
     } else if (text_is(type->text, "leader")) {
         pass_note(recovery, NOTE_LEADER, &note);
+    } else if (text_is(type->text, "differs")) {
+        pass_note(recovery, NOTE_DIFFERS, &note);
     }
     return 0;
 }

@@ -5,11 +5,15 @@
  *     {"type":"state","node":"node1","epoch":1,"seq":40,"snapshot":{…}}    the reply to an ask
  *     {"type":"has","node":"node1","epoch":1,"seq":40}                     to one node: how far the sender is
  *     {"type":"leader","node":"node1","epoch":1,"seq":40}                  to all: the leader's last number
+ *     {"type":"differs","node":"node2","epoch":1,"seq":40}                 to all: the leader's digest
+ * differs
  *
  * A leader's note may have "address":"HOST:PORT", at which it serves clients.
  *
  * In Parte 4, a state or its last piece also has "recent":"UUID:39 UUID:40", the ids of the last commands in
- * that state. A new leader needs them to recognise a retry. Nodes before 1.2.0 omit and ignore it. */
+ * that state. A new leader needs them to recognise a retry. Nodes before 1.2.0 omit and ignore it.
+ *
+ * Each note also has the members of struct store_summary. Nodes before 1.9.0 omit and ignore them. */
 #ifndef ORDEM_RECOVERY_H
 #define ORDEM_RECOVERY_H
 
@@ -56,11 +60,26 @@ struct text piece_cut(struct text snapshot, size_t at);
 
 /* ---- notes ---- */
 
+#define SUMMARY_UNKNOWN (-1)
+
+/* What the epoch and the last number do not tell about a store. A member may be SUMMARY_UNKNOWN. */
+struct store_summary {
+    int64_t skipped; /* Parte 3: how many commands the store lacks */
+    int64_t digest;  /* a checksum: over the skipped gaps in Parte 3, and over the updates' ids in Parte 4 */
+};
+
+/* Adds a hash to a digest. The result has 48 bits, so that every JSON reader keeps it exact. */
+static inline int64_t summary_add(int64_t digest, uint64_t hash)
+{
+    return (int64_t)(((uint64_t)digest + hash) % (UINT64_C(1) << 48));
+}
+
 enum note_type {
     NOTE_ASK,
     NOTE_STATE,  /* a whole state, even if it came in pieces */
     NOTE_REPORT, /* "has" */
     NOTE_LEADER,
+    NOTE_DIFFERS,
     NOTE_ECHO, /* this node's own ask came back */
 };
 
@@ -74,6 +93,7 @@ struct recovery_note {
     struct text address;  /* only from a leader; may be empty */
     struct text reply_to; /* the sender's queue for notes */
     bool takes_pieces;
+    struct store_summary store; /* the sender's */
 };
 
 struct recovery {
@@ -82,6 +102,7 @@ struct recovery {
     const struct faults *faults; /* a partition stops notes too; may be NULL; not owned */
     const char *exchange, *queue;
     const struct recent *recent; /* the ids that are sent with each state, or NULL; not owned */
+    struct store_summary store;  /* this node's; the part keeps it current */
     struct json_object note;     /* scratch space */
     struct buffer out;
     struct transfer *transfers; /* states being sent: a list, owned */
@@ -91,12 +112,14 @@ struct recovery {
     void (*on_note)(struct recovery *, const struct recovery_note *);
 };
 
-/* These send "ask", "has", "state" and "leader". A note may be lost; the node that needs it asks again. */
+/* These send "ask", "has", "state", "leader" and "differs". A note may be lost; the node that needs it asks
+ * again. */
 void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq);
 void recovery_report(struct recovery *recovery, const struct recovery_note *note, int64_t epoch, int64_t seq);
 void recovery_answer(struct recovery *recovery, const struct recovery_note *ask, int64_t epoch, int64_t seq,
                      struct text snapshot);
 void recovery_announce(struct recovery *recovery, int64_t epoch, int64_t seq, const char *address);
+void recovery_dispute(struct recovery *recovery, int64_t epoch, int64_t seq);
 
 /* True while the pieces of a state are arriving. */
 bool recovery_is_under_way(const struct recovery *recovery);

@@ -29,7 +29,7 @@ struct request *replica_add_request(struct replica *replica, struct grpc_call *c
     struct error error;
 
     if (replica->request_count >= REQUESTS_MAX || replica->request_bytes >= REQUESTS_BYTES_MAX) {
-        error_set(&error, ERROR_FULL, "%zu commands wait for the broker already: try again later",
+        error_set(&error, ERROR_FULL, "%zu commands are already waiting for the broker: try again later",
                   replica->request_count);
         replica_reply(replica, call, message, kv_error(error.text));
         return NULL;
@@ -220,6 +220,7 @@ void replica_install(struct replica *replica, const struct recovery_note *note)
     if (kv_store_restore(&replica->store, note->snapshot, &error) != 0) {
         replica_die(replica, &error); /* the rule has already advanced past this state */
     }
+    replica->applied_seq = note->seq;
     replica_log_state(replica, note->seq, note->epoch != MESSAGE_NO_EPOCH ? note->epoch : -1, note->node);
 }
 
@@ -237,6 +238,7 @@ void replica_deliver(struct replica *replica, const struct message *message)
     }
     uint64_t ordem_local = kv_store_apply(&replica->store, message);
     recent_add(&replica->applied, message->message_uuid, message->seq);
+    replica->applied_seq = message->seq;
     event_deliver(&replica->log, message, ordem_local,
                   logs_store ? replica_snapshot(replica) : (struct text){0});
     if (request != NULL && request->wait && request->call != NULL) {

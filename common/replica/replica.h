@@ -128,6 +128,7 @@ struct replica {
     struct request *requests_by_uuid; /* a uthash table */
     size_t request_count, request_bytes;
     struct recent applied; /* commands in the store, with their seq */
+    int64_t applied_seq;   /* parts 3 and 4: the number of the last of them */
     bool has_warned_of_reuse;
     struct discards discards;
     struct buffer encoded; /* the message being published */
@@ -181,7 +182,7 @@ void replica_close_links(struct replica *replica);
 void replica_make_ready(struct replica *replica);
 
 /* Publishes a message, and fails its request if the link refuses it. In a part with recovery, the message
- * must be a client's command. */
+ * must be a client's command. A command for a sequencer also gets the member "after", with `applied_seq`. */
 void replica_send(struct replica *replica, struct message *message, const char *exchange,
                   const char *routing_key);
 

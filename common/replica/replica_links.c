@@ -91,7 +91,8 @@ static void suggest_broker(struct replica *replica, const struct amqp_connection
     if (is_absent && !is_in_compose && !replica->ready && !replica->has_suggested_broker) {
         replica->has_suggested_broker = true;
         log_say(&replica->log, LOG_INFO, "connect",
-                "to start a broker, run `build/lab broker`, and export the AMQP_URL that it prints");
+                "to start a broker, run `build/lab broker`; if it prints a port other than 5672, export its "
+                "AMQP_URL");
     }
 }
 
@@ -101,6 +102,9 @@ static void on_consumer_state(struct amqp_link *link, const struct amqp_connecti
 
     if (state->connected && state->queue_made) {
         log_say(&replica->log, LOG_INFO, "connect", "the queue is new: it lacks earlier commands");
+    }
+    if (state->own_host != NULL && replica->port != 0) {
+        kv_service_set_host(&replica->service, state->own_host);
     }
     suggest_broker(replica, state);
     announce_when_ready(replica);
@@ -151,7 +155,7 @@ static struct message *decode_command(const struct replica *replica, struct text
     }
     if (message->seq < 1) {
         error_set(error, message->seq == MESSAGE_NO_SEQ ? ERROR_FIELD_MISSING : ERROR_FIELD_VALUE,
-                  "seq is missing or 0: an ordered command counts from 1");
+                  "seq is missing or 0: commands are numbered from 1");
         message_unref(message);
         return NULL;
     }
@@ -271,6 +275,19 @@ static void ignore_result(struct amqp_publish *publish, int code)
     (void)code;
 }
 
+static void encode(struct replica *replica, const struct message *message)
+{
+    struct buffer *out = &replica->encoded;
+
+    buffer_clear(out);
+    message_encode(message, out);
+    if (replica->group.sender != NULL && replica->applied_seq > 0) {
+        out->length--; /* reopens the JSON object */
+        json_add_int(out, ",\"after\":", replica->applied_seq);
+        buffer_add_char(out, '}');
+    }
+}
+
 void replica_send(struct replica *replica, struct message *message, const char *exchange,
                   const char *routing_key)
 {
@@ -285,8 +302,7 @@ void replica_send(struct replica *replica, struct message *message, const char *
                 "not sent: only in parts 1 and 2 may a rule send its own messages");
         return;
     }
-    buffer_clear(&replica->encoded);
-    message_encode(message, &replica->encoded);
+    encode(replica, message);
     event_send(&replica->log, message); /* before the publish, so that no delivery is logged earlier */
     if (tracked) {
         request->published = true;

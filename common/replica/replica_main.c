@@ -68,7 +68,7 @@ static int build_name(char out[REPLICA_NAME_MAX], const char *variable, const ch
 
     if (length >= REPLICA_NAME_MAX || !text_is_utf8(text_of(out)) || text_has_control(text_of(out))) {
         return error_set(error, ERROR_CONFIG,
-                         "%s is \"%.60s\": together with QUEUE_SUFFIX at most %d bytes of text are allowed",
+                         "%s is \"%.60s\": together with QUEUE_SUFFIX, it must be text of at most %d bytes",
                          variable, name, REPLICA_NAME_MAX - 1);
     }
     return 0;
@@ -152,6 +152,7 @@ static int open_all(struct replica *replica, struct error *error)
     /* Recovery uses the replica's link, faults and names. */
     replica->recovery.link = &replica->consumer;
     replica->recovery.node = id;
+    replica->recovery.store = (struct store_summary){.skipped = 0, .digest = SUMMARY_UNKNOWN};
     replica->recovery.faults = &replica->faults.faults;
     replica->recovery.exchange = replica->control_exchange;
     replica->recovery.queue = replica->control_queue;

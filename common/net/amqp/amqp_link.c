@@ -11,6 +11,7 @@
 #include "common/memory.h"
 #include "common/net/amqp/amqp_setup.h"
 #include "common/net/amqp/amqp_window.h"
+#include "common/net/own_address.h"
 #include "common/net/target.h"
 #include "common/system/clock.h"
 
@@ -71,6 +72,7 @@ struct amqp_client {
     struct amqp_broker *broker;  /* the broker that the link uses or tries */
     size_t failures;             /* failed attempts since the last stable connection */
     uint64_t backoff_ms;
+    uint64_t dropped_by_ms; /* when the broker has certainly noticed that the last connection is lost */
     struct random random;
 
     struct amqp_lane lanes[LANE_COUNT];
@@ -121,9 +123,10 @@ int amqp_options_read(struct amqp_options *options, const char *default_urls, st
             "AMQP_DURABLE is \"no\" and AMQP_QUEUE_TYPE is \"quorum\": a quorum queue is always durable");
     }
     if (options->ca_file != NULL && access(options->ca_file, R_OK) != 0) {
-        return error_set_errno(error, ERROR_CONFIG, errno,
-                               "AMQP_CA_FILE is \"%.100s\": a PEM file of trusted authorities is allowed",
-                               options->ca_file);
+        return error_set_errno(
+            error, ERROR_CONFIG, errno,
+            "AMQP_CA_FILE is \"%.100s\": it must be a PEM file of trusted certificate authorities",
+            options->ca_file);
     }
     return 0;
 }
@@ -168,6 +171,11 @@ static void log_disconnect(struct amqp_client *client, const char *reason, bool 
 }
 
 /* `reason` is NULL after a connect. */
+static bool is_loopback(const char *address)
+{
+    return strncmp(address, "127.", strlen("127.")) == 0 || strcmp(address, "::1") == 0;
+}
+
 static void report_state(struct amqp_client *client, const char *reason)
 {
     struct amqp_link *link = client->link;
@@ -175,7 +183,11 @@ static void report_state(struct amqp_client *client, const char *reason)
                                           .queue_made = link->connected && client->setup.queue_made,
                                           .broker = client->broker->url->broker,
                                           .reason = reason};
+    char host[TARGET_HOST_MAX];
 
+    if (link->connected && own_address_toward(client->broker->url->host, host) && !is_loopback(host)) {
+        state.own_host = host;
+    }
     if (link->on_state != NULL && !link->closing) {
         link->on_state(link, &state);
     }
@@ -224,7 +236,7 @@ int amqp_link_publish(struct amqp_link *link, struct amqp_publish *publish, cons
         return error_set(error, ERROR_FULL, "not published: a queue does not answer");
     }
     if (lane->pending >= lane->pending_max || lane->pending_bytes + size > AMQP_PENDING_BYTES_MAX) {
-        error_set(error, ERROR_FULL, "%zu messages wait for the broker already", lane->pending);
+        error_set(error, ERROR_FULL, "%zu messages are already waiting for the broker", lane->pending);
         if (!link->connected) {
             error_because(error, "it cannot be reached");
         }
@@ -466,8 +478,7 @@ void amqp_link_ack(struct amqp_link *link, uint64_t connection, uint64_t tag)
 
 static int refuse_frames(struct amqp_client *client)
 {
-    return error_set(&client->session.error, ERROR_BROKER,
-                     "the broker sent frames that do not belong together");
+    return error_set(&client->session.error, ERROR_BROKER, "the broker sent an invalid sequence of frames");
 }
 
 static int begin_delivery(struct amqp_client *client, const amqp_basic_deliver_t *deliver, bool looked_at)
@@ -575,7 +586,7 @@ static int take_method(struct amqp_client *client, struct amqp_lane *lane, amqp_
         return take_block(client, NULL);
     case AMQP_BASIC_CANCEL_METHOD:
         return error_set(&session->error, ERROR_BROKER,
-                         "the broker stopped the consumer: the queue was deleted, or moved");
+                         "the broker stopped the consumer: the queue was deleted or moved");
     case AMQP_CHANNEL_CLOSE_METHOD:
         lane->blamed = ((uint32_t)close->class_id << 16 | close->method_id) == AMQP_BASIC_PUBLISH_METHOD;
         return amqp_session_refused(session, "the broker closed the channel", method);
@@ -623,6 +634,8 @@ static int on_frame(struct amqp_session *session, const amqp_frame_t *frame)
 #define BACKOFF_MAX_MS 5000
 #define STABLE_MS      1000  /* a connection that lasted this long resets the backoff */
 #define REPEAT_MS      10000 /* interval for logging an unchanged failure */
+
+#define DROP_HEARTBEATS 4 /* RabbitMQ drops a silent connection within three intervals */
 
 static void on_pause_over(uv_timer_t *timer);
 static void finish_closing(struct amqp_client *client);
@@ -678,6 +691,8 @@ static void disconnect(struct amqp_client *client, const char *reason)
         finish_jobs(client, lane);
     }
     link->connected = false;
+    client->dropped_by_ms =
+        uv_now(client->tick.loop) + UINT64_C(1000) * DROP_HEARTBEATS * client->options.heartbeat;
     if (link->forget) {
         fail_jobs(client);
     }
@@ -789,6 +804,7 @@ static void open_session(struct amqp_client *client)
     client->lanes[LANE_MAIN].blamed = client->lanes[LANE_EXPENDABLE].blamed = false;
     client->content.wanted = CONTENT_NONE;
     amqp_setup_reset(&client->setup);
+    client->setup.old_connection_may_live = uv_now(client->tick.loop) < client->dropped_by_ms;
     if (code != 0) {
         on_lost(&client->session);
     }

@@ -49,7 +49,7 @@ static int amqp_reason_method(struct error *error, const char *what, const amqp_
         text = connection_close->reply_text;
         code = connection_close->reply_code;
     } else {
-        return error_set(error, ERROR_BROKER, "%s: the broker answered something else (method 0x%08x)", what,
+        return error_set(error, ERROR_BROKER, "%s: unexpected reply from the broker (method 0x%08x)", what,
                          (unsigned)close->id);
     }
     return error_set(error, ERROR_BROKER, "%s: %.*s (%d)", what, (int)text.len,
@@ -90,10 +90,9 @@ static int report_break(struct amqp_session *session, int status)
         return amqp_reason_status(&session->error, request_or(session, "the connection broke"), status);
     }
     if (status == AMQP_STATUS_CONNECTION_CLOSED) {
-        return error_set(
-            &session->error, ERROR_BROKER,
-            "the broker hung up during the login (a wrong user or password, a port that wants amqps://, or "
-            "it is not an AMQP 0-9-1 broker)");
+        return error_set(&session->error, ERROR_BROKER,
+                         "the broker hung up during the login: check the user and the password, whether the "
+                         "port needs amqps://, and that it speaks AMQP 0-9-1");
     }
     return error_set(&session->error, ERROR_BROKER,
                      "the server does not speak AMQP 0-9-1 (does the port need amqps://?)");
@@ -444,8 +443,8 @@ static int refuse_tls(struct amqp_session *session)
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
         error_set(error, ERROR_BROKER,
-                  "TLS refused: no authority that is trusted has signed the broker's certificate "
-                  "(AMQP_CA_FILE names authorities)");
+                  "TLS refused: no trusted authority has signed the broker's certificate (set AMQP_CA_FILE "
+                  "to trust another)");
         break;
     default:
         error_set(error, ERROR_BROKER, "TLS refused: the broker's certificate is not valid");
@@ -498,7 +497,7 @@ int amqp_session_load_authorities(struct amqp_session *session)
     if (is_invalid) {
         SSL_CTX_free(context);
         return error_set(&session->error, ERROR_BROKER,
-                         "TLS refused: AMQP_CA_FILE %.100s holds no authorities in PEM form", ca_file);
+                         "TLS refused: AMQP_CA_FILE %.100s contains no PEM certificates", ca_file);
     }
     session->tls_context = context;
     return 0;

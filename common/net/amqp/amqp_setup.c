@@ -114,6 +114,10 @@ static int report_conflict(struct amqp_setup *setup)
 {
     const struct amqp_step *step = current(setup);
 
+    if (setup->old_connection_may_live) {
+        return error_set(&setup->session->error, ERROR_BROKER,
+                         "waiting for the broker to drop this process's old connection");
+    }
     if (step->conflict != NULL) {
         return error_set(&setup->session->error, ERROR_BROKER, "%s", step->conflict);
     }
@@ -393,7 +397,7 @@ static int on_counted(struct amqp_setup *setup)
 
     if (found->consumer_count > 0 && setup->look_ms >= LOOK_MS) {
         return error_set(&setup->session->error, ERROR_BROKER,
-                         "queue %.100s has a consumer already, and cannot be looked into",
+                         "queue %.100s cannot be read, because it already has a consumer",
                          current(setup)->name);
     }
     if (found->consumer_count > 0) {
@@ -567,7 +571,7 @@ int amqp_setup_receive(struct amqp_setup *setup, amqp_channel_t channel, const a
             return amqp_session_refused(setup->session, "the broker took a lock away", method);
         case AMQP_BASIC_CANCEL_METHOD:
             return error_set(&setup->session->error, ERROR_BROKER,
-                             "the broker took a lock away: its queue was deleted, or moved");
+                             "the broker revoked a lock: its queue was deleted or moved");
         default:
             return 0;
         }

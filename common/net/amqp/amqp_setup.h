@@ -39,7 +39,8 @@ struct amqp_setup {
     void (*on_note)(struct amqp_setup *, const char *message); /* for the log */
     void (*on_ready)(struct amqp_setup *);                     /* the main channel is open, in confirm mode */
 
-    bool queue_made; /* see amqp_connection_state; the owner clears it */
+    bool queue_made;              /* see amqp_connection_state; the owner clears it */
+    bool old_connection_may_live; /* the broker may not have noticed its end; the owner sets this */
 
     /* Private. */
 

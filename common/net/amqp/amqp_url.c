@@ -85,8 +85,8 @@ static int refuse(struct error *error, struct text url, const char *what)
     mask(url, shown);
     error_set(error, ERROR_CONFIG, "AMQP_URL is \"%s\"", shown);
     error_because(error, what);
-    error_because(
-        error, "amqp://user:password@host:port/vhost is allowed, or amqps://, several separated by commas");
+    error_because(error,
+                  "use amqp://user:password@host:port/vhost or amqps://, with commas between several URLs");
     return ERROR_CONFIG;
 }
 
@@ -133,7 +133,7 @@ static const char *read_place(struct amqp_url *url, struct text place)
     }
     snprintf(url->broker, sizeof url->broker, brackets ? "[%.*s]:%u" : "%.*s:%u", (int)host.length,
              host.bytes, (unsigned)url->port);
-    return decode(host, url->host) ? NULL : N_("the host has a wrong escape");
+    return decode(host, url->host) ? NULL : N_("the host has an invalid escape");
 }
 
 /* Returns NULL, or an error message. */
@@ -159,8 +159,8 @@ static const char *read_url(struct amqp_url *url, struct text text)
     struct text user = cut(at != NULL ? before(place, at) : text_of("guest:guest"), ':', &password);
     if (!decode(user, url->user) || !decode(password, url->password)) {
         /* xgettext:no-c-format */
-        return N_("the user name or the password has a wrong escape, or is too long "
-                  "(% itself is written %25)");
+        return N_(
+            "the user name or the password has an invalid escape, or is too long (% itself is written %25)");
     }
     const char *wrong = read_place(url, at != NULL ? from(place, at + 1) : place);
     if (wrong != NULL) {
@@ -169,7 +169,7 @@ static const char *read_url(struct amqp_url *url, struct text text)
     struct text vhost = path.length > 0 ? path : text_of("/");
     if (find(path, '/') != NULL || !decode(vhost, url->vhost)) {
         /* xgettext:no-c-format */
-        return N_("the virtual host is wrong (a / in its name is written %2F)");
+        return N_("the virtual host is invalid (a / in its name is written %2F)");
     }
     return NULL;
 }

@@ -35,7 +35,7 @@ void checks_reset_statics(void)
 /* A rule that fails once in a million calls would otherwise pass or fail by luck. */
 _Noreturn void __wrap_rand(void)
 {
-    fputs(_("Random numbers are not allowed: the rule does not do the same twice.\n"), stderr);
+    fputs(_("Do not use random numbers: with them, the rule is not deterministic.\n"), stderr);
     abort();
 }
 

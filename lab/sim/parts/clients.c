@@ -109,7 +109,7 @@ static void begin_call(unsigned number)
     struct grpc_call *call = &clients.calls[number];
     char key[16] = "x";
 
-    if (sim.trial->run.faults == TRY_TWO_LEADERS) {
+    if (sim.trial->run.faults >= TRY_TWO_LEADERS) {
         snprintf(key, sizeof key, "x%u", number + 1);
     }
     call->node = sim.current;
@@ -132,15 +132,37 @@ static void call_print(void *argument)
     call->server->on_call(call->server, call, text_of("/kv.KvService/Print"), text_of("{}"));
 }
 
+/* Returns NULL if the node does not answer at once. */
+static const char *store_of(struct sim_process *node)
+{
+    struct grpc_call *call = sim_allocate(sizeof *call);
+
+    process_call(node, call_print, call);
+    return call->reply != NULL ? strstr(call->reply, "\"snapshot\"") : NULL;
+}
+
+bool clients_see_commands(struct sim_process *node, unsigned first)
+{
+    const char *store = store_of(node);
+
+    for (unsigned i = first; store != NULL && i < sim.calls.submitted; i++) {
+        const char *reply = clients.calls[i].reply;
+        bool is_acknowledged = reply != NULL && strstr(reply, "\"ok\"") != NULL;
+        /* The store is a string within the reply, so its quotes are escaped. */
+        if (is_acknowledged && strstr(store, STRING_OF("x%u\\\"", i + 1)) == NULL) {
+            return false;
+        }
+    }
+    return store != NULL;
+}
+
 bool clients_see_equal_stores(void)
 {
     const char *previous = NULL;
 
     for (unsigned i = 0; i < SIM_NODES; i++) {
-        if (sim.processes[i].up) {
-            struct grpc_call *call = sim_allocate(sizeof *call);
-            process_call(&sim.processes[i], call_print, call);
-            const char *store = call->reply != NULL ? strstr(call->reply, "\"snapshot\"") : NULL;
+        if (sim_runs(&sim.processes[i])) {
+            const char *store = store_of(&sim.processes[i]);
             if (store == NULL) {
                 return false;
             }
@@ -202,7 +224,7 @@ void clients_take_step(void *argument)
         call_set(&clients.calls[step->item]);
         return;
     }
-    if (sim.trial->run.faults != TRY_TWO_LEADERS) {
+    if (sim.trial->run.faults < TRY_TWO_LEADERS) {
         sim_log(sim.current->name, "request", "\"key\":\"x\",\"value\":\"%c\"", value);
     }
     unsigned number = sim.calls.submitted++;

@@ -389,6 +389,26 @@ void network_drop(struct sim_process *process)
     }
 }
 
+static void lose_broker(void *link)
+{
+    disconnect_link(link, "broker_died");
+}
+
+void network_wipe(void)
+{
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        for (unsigned i = 0; i < SIM_LINKS; i++) {
+            struct sim_link *own = process->open.links[i];
+            if (own != NULL && own->link->connected) {
+                process_call(process, lose_broker, own);
+            }
+        }
+    }
+    for (unsigned i = 0; i < network.count; i++) {
+        delete_queue(&network.queues[i]);
+    }
+}
+
 /* ---- multicast.h ---- */
 
 int multicast_options_read(struct multicast_options *options, struct error *error)

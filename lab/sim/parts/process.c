@@ -145,6 +145,11 @@ static int64_t epoch_in(struct text line)
     return strtoll(found + strlen(field), NULL, 10);
 }
 
+static bool contains(struct text line, const char *words)
+{
+    return memmem(line.bytes, line.length, words, strlen(words)) != NULL;
+}
+
 static void take_line(struct log_watcher *watcher, enum log_level level, const char *event, struct text line)
 {
     struct sim_process *process = sim.current;
@@ -159,9 +164,13 @@ static void take_line(struct log_watcher *watcher, enum log_level level, const c
         }
     } else if (strcmp(event, "hold") == 0) {
         process->holds = true;
+    } else if (strcmp(event, "recover") == 0 && level >= LOG_WARNING) {
+        sim.has_logged_loss |= contains(line, "skipping") || contains(line, "are lost");
     } else if (strcmp(event, "recover") == 0) {
-        process->asks = memmem(line.bytes, line.length, "installed", strlen("installed")) == NULL;
-        if (!process->asks) {
+        process->asks = !contains(line, "installed");
+        if (process->asks) {
+            sim.asked_ms = sim.now_ms;
+        } else {
             process->epoch = epoch_in(line);
         }
     }

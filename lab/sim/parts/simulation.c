@@ -17,11 +17,13 @@
 /* Healing also ends after this time without a delivery. It is longer than a leader waits for a state. */
 #define STUCK_MS     15000
 #define LONG_WAIT_MS 36000 /* longer than a node of Parte 3 waits for a missing command */
+#define RECOVERY_MS  12000 /* longer than any other wait of a process */
 
 static struct scheduler {
     struct random random;
     unsigned steps;
-    bool has_faults, may_wait_long, deleted_queue;
+    bool has_faults, may_wait_long, deleted_queue, wiped_disk;
+    const struct sim_process *left_out; /* stays down or paused while the run heals; or NULL */
     size_t replayed;
 } scheduler;
 
@@ -32,7 +34,10 @@ static void offer_work(bool repairs)
 {
     offers_clear();
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
-        if (process->up && !process->paused) {
+        if (process == scheduler.left_out) {
+            continue;
+        }
+        if (sim_runs(process)) {
             network_offer(process, repairs);
             if (process->open.write != NULL) {
                 sim_offer(12, STEP_WRITE, process, 0);
@@ -47,7 +52,7 @@ static void offer_work(bool repairs)
         }
     }
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
-        if (process->up && !process->paused) {
+        if (sim_runs(process)) {
             clients_offer(process);
         }
     }
@@ -60,7 +65,7 @@ static void offer_faults(void)
 
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
         all_may_die = all_may_die && network_may_kill(process);
-        if (process->up && !process->paused) {
+        if (sim_runs(process)) {
             network_offer_faults(process);
             sim_offer(1, STEP_PAUSE, process, 0);
             if (process->holds && scheduler.may_wait_long) {
@@ -70,6 +75,9 @@ static void offer_faults(void)
                 sim_offer(process->open.write != NULL ? 6 : 2, STEP_KILL, process, 0);
             }
         }
+    }
+    if (sim.trial->run.faults == TRY_LIMITS && sim_has(HAS_LEADER) && sim.processes[0].up) {
+        sim_offer(6, STEP_WIPE, sim.processes, 0);
     }
     if (all_may_die) {
         sim_offer(1, STEP_KILL_ALL, sim.processes, 0);
@@ -91,6 +99,7 @@ static void clean_up(struct sim_process *process)
         clients_drop(process);
         process->open = (struct sim_handles){0};
         process->paused = false;
+        process->misses_some = true;
         sim.changed_ms = sim.now_ms;
     }
 }
@@ -136,7 +145,7 @@ static void pass_time(unsigned ms)
 {
     sim.now_ms += ms;
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
-        if (process->up && !process->paused) {
+        if (sim_runs(process)) {
             process_call(process, tick, process->open.runtime);
             clean_up(process);
         }
@@ -150,7 +159,7 @@ static void wait_without_repairs(unsigned ms);
 static void wait_alone(const struct sim_process *process)
 {
     for (struct sim_process *other = sim.processes; other < sim.processes + sim.count; other++) {
-        if (other != process && other->up && !other->paused) {
+        if (other != process && sim_runs(other)) {
             take_step((struct try_step){STEP_PAUSE, other->number});
         }
     }
@@ -168,12 +177,19 @@ static void take_step(struct try_step step)
     scheduler.steps++;
     sim.trial->result.endless |= scheduler.steps > STEPS_MAX;
     scheduler.deleted_queue |= step.kind == STEP_DELETE_QUEUE;
+    process->misses_some |= step.kind == STEP_DELETE_QUEUE;
     switch (step.kind) {
     case STEP_START:
         start_process(process);
         break;
     case STEP_KILL:
         kill_process(process);
+        break;
+    case STEP_WIPE:
+        kill_process(process);
+        log_lab("wipe", process);
+        process->disk = NULL;
+        scheduler.wiped_disk = true;
         break;
     case STEP_KILL_ALL:
         for (struct sim_process *each = sim.processes; each < sim.processes + sim.count; each++) {
@@ -259,6 +275,7 @@ static void begin(struct try_trial *trial)
                               .now_ms = 1000};
     sim.is_disguised = sim.is_exercise && random_mix(trial->run.seed, 2) % DISGUISE_ODDS == 0;
     scheduler = (struct scheduler){.random = {random_mix(trial->run.seed, 1)}};
+    sim.limit = faults == TRY_LIMITS ? 2 + random_mix(trial->run.seed, 3) % 3 : 0;
     scheduler.has_faults = !calm;
     scheduler.may_wait_long = faults == TRY_CRASHES && random_below(&scheduler.random, 2) == 0;
     sim_free_all();
@@ -269,8 +286,8 @@ static void begin(struct try_trial *trial)
     }
     for (unsigned i = 0; i < sim.count; i++) {
         bool late = starts_late(i, faults);
-        sim.processes[i] =
-            (struct sim_process){.number = i, .name = names[i], .role = role_of(i, leaders), .absent = late};
+        sim.processes[i] = (struct sim_process){
+            .number = i, .name = names[i], .role = role_of(i, leaders), .absent = late, .misses_some = late};
         if (!late) {
             start_process(&sim.processes[i]);
         }
@@ -416,6 +433,98 @@ static const char *check_leaders(void)
     return NULL;
 }
 
+/* Lets time pass until no process has delivered, started or exited for `ms`. */
+static void wait_with_repairs(unsigned ms)
+{
+    sim.changed_ms = sim.now_ms;
+    while (sim.now_ms < sim.changed_ms + ms && !sim.trial->result.endless) {
+        settle(true);
+        pass_time(RUNTIME_TICK_MS);
+    }
+    settle(true);
+}
+
+/* A node that still asks for commands needs a long wait to skip each gap. */
+static void wait_for_recovery(void)
+{
+    wait_with_repairs(RECOVERY_MS);
+    for (unsigned gaps = 0; gaps < sim.calls.submitted && sim.asked_ms + QUIET_MS > sim.now_ms; gaps++) {
+        wait_with_repairs(LONG_WAIT_MS);
+    }
+}
+
+/* True if node1 acknowledges a new command, and all running nodes apply it. */
+static bool makes_progress(void)
+{
+    unsigned index = sim.calls.submitted;
+    unsigned ok = sim.calls.ok;
+
+    if (!sim.processes[0].up) {
+        return false;
+    }
+    take_step((struct try_step){STEP_SUBMIT, 0});
+    wait_for_recovery();
+    bool has_arrived = sim.calls.ok > ok;
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        has_arrived = has_arrived && (!sim_runs(node) || clients_see_commands(node, index));
+    }
+    return has_arrived;
+}
+
+/* In a quarter of the runs node3 stays dead. In another quarter it keeps its connections, but never answers.
+ */
+static void begin_lasting_fault(void)
+{
+    struct sim_process *last = &sim.processes[SIM_NODES - 1];
+    uint64_t lot = random_mix(sim.trial->run.seed, 4) % 4;
+
+    if (lot == 0) {
+        kill_process(last);
+    } else if (lot == 1 && sim_runs(last)) {
+        take_step((struct try_step){STEP_PAUSE, last->number});
+    }
+    if (lot <= 1) {
+        scheduler.left_out = last;
+    }
+}
+
+/* A command waits for the sequencer, which starts again on an empty broker. */
+static const char *check_empty_broker(void)
+{
+    settle(true);
+    for (unsigned i = SIM_NODES; i < sim.count; i++) {
+        kill_process(&sim.processes[i]);
+    }
+    sim_log("broker", "wipe", "\"target\":\"broker\"");
+    network_wipe();
+    return makes_progress() ? NULL : N_("a command is lost after the broker has lost its data");
+}
+
+/* Commands may be lost for good. But the nodes must continue and agree, and log a loss that they can see. */
+static const char *check_limits(void)
+{
+    sim.trial->result.excused = ~0U;
+    begin_lasting_fault();
+    wait_for_recovery();
+    if (!makes_progress()) {
+        return N_("the faults have stopped, but a new command does not reach all running nodes");
+    }
+    if (!clients_see_equal_stores()) {
+        return N_("the faults have stopped, but the stores still differ");
+    }
+    bool may_lose = sim_has(HAS_SEQUENCER) || scheduler.wiped_disk;
+    if (sim.has_logged_loss && !may_lose) {
+        return N_("a node logs that updates are lost, although the leader has kept its disk");
+    }
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        bool can_tell = sim_runs(node) && !(scheduler.wiped_disk && node->misses_some);
+        if (can_tell && !sim.has_logged_loss && !clients_see_commands(node, 0)) {
+            return N_("a node lacks an acknowledged command, and no process logs the loss");
+        }
+    }
+    return sim_has(HAS_SEQUENCER) ? check_empty_broker() : NULL;
+}
+
 void sim_run(struct try_trial *trial)
 {
     const char *problem = NULL;
@@ -427,6 +536,8 @@ void sim_run(struct try_trial *trial)
         problem = check_gap();
     } else if (trial->run.faults == TRY_TWO_LEADERS) {
         problem = check_leaders();
+    } else if (trial->run.faults == TRY_LIMITS) {
+        problem = check_limits();
     } else {
         problem = check_clients();
     }

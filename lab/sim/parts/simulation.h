@@ -45,13 +45,15 @@ enum sim_step {
     STEP_WRITE,
     STEP_TICK,
     STEP_WAIT,
+    STEP_WIPE,
 };
 
 struct sim_process {
     unsigned number;
     const char *name, *role;
     bool started, up, paused;
-    bool absent; /* stays down while the run heals */
+    bool absent;      /* stays down while the run heals */
+    bool misses_some; /* it has started late, crashed or lost its queue */
     unsigned deliveries;
     bool holds;    /* has held back a command since its last delivery */
     bool asks;     /* has asked for a state since it last installed one */
@@ -81,14 +83,22 @@ extern struct simulation {
     struct random step_random;   /* for the choices within the current step */
     bool chaos;                  /* clients submit commands and faults occur; afterwards the run heals */
     bool no_recovery;            /* the broker drops the nodes' requests for missing commands */
+    unsigned limit;       /* the length of the hold-back window and of the history; 0: as in real processes */
+    bool has_logged_loss; /* a process has logged that it skips commands, or that updates are lost */
     uint64_t now_ms;
     uint64_t changed_ms; /* the time of the last delivery, start, crash or line typed by a client */
+    uint64_t asked_ms;   /* when a node last asked for missing commands */
     uint64_t clock_reads, random_reads;
     struct {
         unsigned submitted, answered, ok;
         unsigned repeating; /* unanswered calls that have failed before */
     } calls;                /* of all clients */
 } sim;
+
+static inline bool sim_runs(const struct sim_process *process)
+{
+    return process->up && !process->paused;
+}
 
 static inline bool sim_has(unsigned ability)
 {
@@ -145,6 +155,9 @@ void network_offer_faults(const struct sim_process *process);
 void network_take_step(void *step); /* a callback of the step's process */
 void network_drop(struct sim_process *process);
 
+/* The broker restarts without its queues. */
+void network_wipe(void);
+
 /* False while only this sequencer knows a number that it has used. Parte 3 would not survive that sequencer's
  * crash. */
 bool network_may_kill(const struct sim_process *process);
@@ -156,8 +169,12 @@ void clients_offer(const struct sim_process *process);
 void clients_take_step(void *step); /* a callback of the step's process */
 void clients_drop(const struct sim_process *process);
 
-/* Sends PRINT to the nodes of Parte 4, and compares their answers. */
+/* Sends PRINT to the running nodes, and compares their answers. */
 bool clients_see_equal_stores(void);
+
+/* Sends PRINT to a node. True if its store has all acknowledged commands from the one with index `first` on.
+ */
+bool clients_see_commands(struct sim_process *node, unsigned first);
 
 /* ---- inside.c ---- */
 

@@ -37,7 +37,7 @@ static struct try_task task_of_part(const struct part_plan *plan)
                             .faults = LINKS};
 
     if (sim_has(HAS_NUMBERS)) {
-        task.faults |= TRY_BIT(TRY_CRASHES) | TRY_BIT(TRY_GAP);
+        task.faults |= TRY_BIT(TRY_CRASHES) | TRY_BIT(TRY_GAP) | TRY_BIT(TRY_LIMITS);
         task.functions |= TRY_BIT(RULE_HEAR) | TRY_BIT(RULE_INSTALL);
     }
     if (sim_has(HAS_SEQUENCER)) {

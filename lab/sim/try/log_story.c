@@ -42,6 +42,7 @@ static const char *find_verb(const struct story_line *line)
         {"discard", N_("discards")},
         {"ok", N_("gets OK for")},
         {"kill", N_("is killed")},
+        {"wipe", N_("loses its disk")},
         {"restart", N_("starts again")},
         {"pause", N_("is paused")},
         {"resume", N_("resumes")},
@@ -66,8 +67,6 @@ static void add_message(const struct story_line *line, struct buffer *out)
         buffer_add_format(out, " SET %s=\"%s\"", line->key, line->value);
     } else if (line->between_rules) {
         buffer_add_string(out, _(" the rule's message"));
-    } else if (line->sender[0] != '\0') {
-        buffer_add_string(out, _(" a message"));
     }
     if (line->stamp[0] != '\0') {
         buffer_add_format(out, " %s", line->stamp);
@@ -144,7 +143,9 @@ static struct story_line read_line(struct text text)
     line.between_rules = strcmp(type, "RULE") == 0;
     clock_parse(text_of(time), &line.wall_us);
     json_object_free(&object);
-    describe(&line);
+    if (strcmp(type, "PRINT") != 0) { /* only the simulation's own checks send PRINT */
+        describe(&line);
+    }
     return line;
 }
 
@@ -162,6 +163,7 @@ void log_story_print_line(struct text text, FILE *out)
 struct story {
     struct story_line *lines;
     size_t count, capacity;
+    bool has_rule_messages; /* then any node can keep another from delivering */
 };
 
 static bool asks_for_commands(const struct story_line *line)
@@ -196,6 +198,7 @@ static struct story read_story(struct text log)
         if (line.sentence[0] != '\0' && !is_start && !is_repetition) {
             *memory_add(story.lines, story.count, story.capacity) = line;
         }
+        story.has_rule_messages |= line.between_rules;
         follows_duplicate = is_event(&line, "duplicate");
     }
     return story;
@@ -252,11 +255,15 @@ static enum line_rank rank_line(const struct story *story, size_t at, const stru
     if (line->between_rules && involved && (causes_delivery || is_event(line, "loss duplicate"))) {
         return RANK_DECISION;
     }
-    if (line->between_rules || is_event(line, "pause resume ok")) {
+    if (line->between_rules) {
+        bool is_echo = is_event(line, "receive") && strcmp(line->sender, line->node) == 0;
+        return is_echo ? RANK_NEVER_SHOWN : RANK_BACKGROUND;
+    }
+    if (is_event(line, "pause resume ok")) {
         return involved || is_event(line, "ok") ? RANK_BACKGROUND : RANK_NEVER_SHOWN;
     }
     if (is_event(line, "receive")) {
-        return involved && !has_effect ? RANK_IDLE_RECEIPT : RANK_NEVER_SHOWN;
+        return (involved || story->has_rule_messages) && !has_effect ? RANK_IDLE_RECEIPT : RANK_NEVER_SHOWN;
     }
     if (is_event(line, "deliver hold discard recover")) {
         return involved ? RANK_DECISION : RANK_NEVER_SHOWN;
@@ -324,7 +331,7 @@ static bool is_playable(const struct story_line *line)
 {
     bool installs_state = line->from[0] != '\0';
 
-    return !is_event(line, "connection_lost broker_died queue_deleted kill") && !installs_state &&
+    return !is_event(line, "connection_lost broker_died queue_deleted kill wipe") && !installs_state &&
            strcmp(line->node, "sequencer2") != 0;
 }
 

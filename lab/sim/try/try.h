@@ -9,11 +9,12 @@
 #include "common/json/document.h"
 #include "lab/judge/judge.h"
 
-#define TRY_COPY_VARIABLE "ORDEM_RULE_COPY" /* the folder of rule_copy.h; unset without one */
-#define TRY_LAB_VARIABLE  "ORDEM_LAB"       /* the lab that started this program, as the user typed it */
-#define TRY_FILE_VARIABLE "ORDEM_RULE_FILE" /* the full path of a rule in C; unset for --program */
-#define TRY_RUNS_VARIABLE "TRY_RUNS"        /* the number of random runs */
-#define TRY_AGAIN_OPTION  "--again="
+#define TRY_COPY_VARIABLE   "ORDEM_RULE_COPY" /* the folder of rule_copy.h; unset without one */
+#define TRY_LAB_VARIABLE    "ORDEM_LAB"       /* the lab that started this program, as the user typed it */
+#define TRY_FILE_VARIABLE   "ORDEM_RULE_FILE" /* the full path of a rule in C; unset for --program */
+#define TRY_RUNS_VARIABLE   "TRY_RUNS"        /* the number of random runs */
+#define TRY_LIMITS_VARIABLE "TRY_LIMITS"      /* if set, all random runs have the faults TRY_LIMITS */
+#define TRY_AGAIN_OPTION    "--again="
 
 #define USUAL_RUNS       2000 /* the default of TRY_RUNS */
 #define TRY_COMMANDS_MAX 24
@@ -31,6 +32,7 @@ enum try_faults {
     TRY_GAP,         /* node2 loses the first command: it must recover (Parte 4) or give up (Parte 3) */
     TRY_CRASHES,     /* like TRY_LINKS, and nodes crash or lose their queues */
     TRY_TWO_LEADERS, /* Parte 4: like TRY_CRASHES, with two nodes that start as the leader */
+    TRY_LIMITS, /* like TRY_CRASHES, with a tiny window and history; a leader or the broker loses its disk */
 };
 
 /* The settings and the steps of a run. They suffice to repeat it. */

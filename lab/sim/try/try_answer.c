@@ -88,7 +88,7 @@ static void print_commands(struct search *search, unsigned finding)
         try_print_argument(out, program ? "--program" : "--rule", search->rule);
     }
     if (finding < FINDING_PROBLEM) {
-        fprintf(out, "%s    %s", _("\n  Drawn, for a browser:\n"), lab);
+        fprintf(out, "%s    %s", _("\n  As a diagram, in a browser:\n"), lab);
         try_print_argument(out, "report", saved_run_path(search, finding, ""));
         try_print_argument(out, "--out",
                            PATH_OF("%.*sreport/try.html", (int)(basename(search->folder) - search->folder),
@@ -175,13 +175,17 @@ void answer_print_text(struct search *search)
     FILE *out = search->page.out;
 
     print_table(search);
+    if (search->excused > 0) {
+        fprintf(out, _("    Runs that may lose commands, and so mainly test recovery: %" PRIu64 ".\n"),
+                search->excused);
+    }
     for (enum rule_function function = 0; function < RULE_FUNCTIONS; function++) {
         if (never_called(search, function) != NULL) {
             fprintf(out, _("    Not tested: no run called %s.\n"), never_called(search, function));
         }
     }
     if (answer_outcome(search) == OUTCOME_HOLDS) {
-        fputs(_("\n  Everything that is promised held.\n"), out);
+        fputs(_("\n  All promised guarantees held.\n"), out);
     } else if (answer_outcome(search) == OUTCOME_UNKNOWN) {
         fputs(_("\n  The rule delivered nothing, so there is nothing to judge.\n"), out);
     }

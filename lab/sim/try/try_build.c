@@ -160,8 +160,8 @@ static int run_script(const struct task *task, const char *const *command, struc
     }
     if (status == NO_HEADERS && task->is_short) {
         return error_set(error, ERROR_PROCESS,
-                         "a short program needs more: sudo apt install pkg-config libuv1-dev libcjson-dev "
-                         "libzmq3-dev libmsgpack-dev");
+                         "a short program needs more packages: sudo apt install pkg-config libuv1-dev "
+                         "libcjson-dev libzmq3-dev libmsgpack-dev");
     }
     if (status != 0 && task->is_short) {
         return error_set(error, ERROR_PROCESS, "the short program does not compile");

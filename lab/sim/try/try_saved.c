@@ -97,7 +97,7 @@ static bool read_settings(FILE *file, const struct try_task *task, struct try_ru
     if (fscanf(file, "seed=%" SCNu64 " commands=%u kind=%u", &run->seed, &run->commands, &faults) != 3) {
         return false;
     }
-    if (run->commands > TRY_COMMANDS_MAX || faults > TRY_TWO_LEADERS) {
+    if (run->commands > TRY_COMMANDS_MAX || faults > TRY_LIMITS) {
         return false;
     }
     run->faults = faults;

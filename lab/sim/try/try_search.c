@@ -5,6 +5,7 @@
 #include "lab/sim/try/lookahead.h"
 #include "lab/sim/try/try_saved.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define ENDLESS_MAX  20 /* the search stops after this many endless runs, because they are slow */
@@ -52,6 +53,7 @@ static void count_run(struct search *search, struct run_summary summary)
     checks_called |= summary.called;
     search->runs++;
     search->endless += summary.result.endless;
+    search->excused += summary.result.excused != 0 && !summary.result.endless;
     search->judged |= summary.findings | summary.held | summary.unknown;
     for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
         search->tallies[f].broken += (summary.findings & TRY_BIT(f)) != 0;
@@ -74,11 +76,17 @@ static struct run_summary summarize_random(struct search *search, uint64_t index
         unsigned commands;
         enum try_faults faults;
         unsigned runs;
-    } stages[] = {{2, TRY_DELAYS, 100},      {4, TRY_DELAYS, 300},
-                  {2, TRY_LINKS, 200},       {4, TRY_LINKS, 300},
-                  {4, TRY_GAP, 10},          {12, TRY_LINKS, 190},
-                  {2, TRY_CRASHES, 200},     {6, TRY_CRASHES, 300},
-                  {8, TRY_TWO_LEADERS, 300}, {TRY_COMMANDS_MAX, TRY_TWO_LEADERS, 100}};
+    } stages[] = {{2, TRY_DELAYS, 100},
+                  {4, TRY_DELAYS, 300},
+                  {2, TRY_LINKS, 200},
+                  {4, TRY_LINKS, 300},
+                  {4, TRY_GAP, 10},
+                  {12, TRY_LINKS, 190},
+                  {2, TRY_CRASHES, 200},
+                  {6, TRY_CRASHES, 300},
+                  {8, TRY_TWO_LEADERS, 200},
+                  {8, TRY_LIMITS, 100},
+                  {TRY_COMMANDS_MAX, TRY_TWO_LEADERS, 100}};
     static struct try_run run;
     const struct stage *stage = stages;
     uint64_t usual_index = index * USUAL_RUNS / search->random_runs;
@@ -89,6 +97,10 @@ static struct run_summary summarize_random(struct search *search, uint64_t index
     run.seed = search->seed + 1 + (search->random_runs < USUAL_RUNS ? usual_index : index);
     run.commands = stage->commands;
     run.faults = stage->faults;
+    if (getenv(TRY_LIMITS_VARIABLE) != NULL) {
+        run.commands = TRY_COMMANDS_MAX / 2;
+        run.faults = TRY_LIMITS;
+    }
     while (run.faults != TRY_DELAYS && (search->task->faults & TRY_BIT(run.faults)) == 0) {
         run.faults--;
     }

@@ -119,7 +119,7 @@ void trial_expect_repeatable(struct search *search, bool repeated)
 {
     if (!repeated) {
         fprintf(search->page.out,
-                _("  %s: the rule does not do the same twice.\n"
+                _("  %s: the rule is not deterministic.\n"
                   "  Two runs with the same events had different results. A rule must not use\n"
                   "  random numbers, clocks, files or uninitialised variables.\n"),
                 search->rule);

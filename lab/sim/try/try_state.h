@@ -32,7 +32,8 @@ struct search {
     struct judgement judgement;
 
     uint64_t runs, orders, endless;
-    unsigned judged; /* a TRY_BIT for each guarantee that a run has checked */
+    uint64_t excused; /* runs in which no rule can keep all guarantees */
+    unsigned judged;  /* a TRY_BIT for each guarantee that a run has checked */
     struct try_tally tallies[FINDINGS];
     struct try_run smallest[FINDINGS];
 };

@@ -64,7 +64,7 @@ def test_tls_to_a_plain_port_is_reported():
 
 def test_a_ca_file_without_certificates_is_reported():
     line = refusal(f"amqps://guest:secret@localhost:{shared_broker().port}", AMQP_CA_FILE=__file__)
-    assert line == f"TLS refused: AMQP_CA_FILE {__file__[:100]} holds no authorities in PEM form", line
+    assert line == f"TLS refused: AMQP_CA_FILE {__file__[:100]} contains no PEM certificates", line
 
 
 def test_a_server_that_does_not_speak_amqp_is_reported():
@@ -230,7 +230,7 @@ def test_tls_refuses_an_untrusted_authority():
         line = refusal(
             f"amqps://guest:secret@localhost:{proxy.port}", AMQP_CA_FILE=certificate("elsewhere").ca
         )
-        assert line.startswith("TLS refused: no authority that is trusted has signed"), line
+        assert line.startswith("TLS refused: no trusted authority has signed"), line
 
 
 def test_tls_refuses_a_certificate_for_another_host():

@@ -235,7 +235,7 @@ def test_the_queue_of_unsent_messages_is_bounded():
     with reserved_port() as port, Probe(f"amqp://127.0.0.1:{port}", "exchange:any") as probe:
         probe.type("flood any - 30000 10")
         refused = probe.wait_for("refused")[0]
-        reason = "20000 messages wait for the broker already: it cannot be reached"
+        reason = "20000 messages are already waiting for the broker: it cannot be reached"
         assert refused == f"refused 20000 full {reason}", refused
         probe.type("ping")
         probe.leave()

@@ -3,13 +3,14 @@
 
 import concurrent.futures
 import json
+import subprocess
 import sys
 import time
 import uuid
 
 import grpc
 
-from ordem import LIMIT, wait_until
+from ordem import LIMIT, program, wait_until
 from ports import reserved_port
 from rabbitmq import shared_broker
 from replica_group import Relay, Store, Stranger, delivered_seqs, message_has
@@ -120,12 +121,112 @@ def test_a_gap_that_the_sequencer_cannot_fill_is_skipped_and_repaired_by_a_retur
         sequencer.restart()
         node = store.start("node1")
         node.set("x", "c")
-        node.wait_for("recover", where=message_has("going on with 3, without them"))
+        node.wait_for("recover", where=message_has("from 1 on: skipping 2 of them"))
         assert [event["seq"] for event in node.wait_for("deliver")] == [3]
 
         relay.restore()
         node.wait_for("recover", where=lambda event: "installed_seq" in event)
         assert node.store() == {"x": "c", "y": "a", "z": "b"}
+
+
+def long_nodes_that_all_restart_beyond_the_history_continue_and_agree():
+    with Store("parte3", shared_broker()) as store:
+        store.start("sequencer", "sequencer", LOG_LEVEL="info")
+        nodes = [store.start(name, LOG_LEVEL="info") for name in ("node1", "node2")]
+        nodes[0].set("oldest", 1, wait=True)
+        load = [f"127.0.0.1:{nodes[0].port()}", "/kv.KvService/Set", '{"key":"x","value":1}', "4200", "100"]
+        subprocess.run(
+            [program("tests/tools/kv_load"), *load], capture_output=True, check=True, timeout=LIMIT
+        )
+        for node in nodes:
+            node.set(node.name, 1, wait=True)
+        for node in nodes:
+            node.stop()
+
+        for node in nodes:
+            node.restart()
+        assert nodes[0].set("waiting", 1)["status"] == "ok"
+        wait_until(lambda: any("no process has the commands" in node.screen() for node in nodes), "the error")
+        expected = {"x": 1, "node1": 1, "node2": 1, "waiting": 1}
+        wait_until(lambda: all(node.store() == expected for node in nodes), "the replayed commands")
+
+        late = store.start("node3")
+        late.wait_for("recover", where=message_has("the installed store lacks"))
+        assert late.store() == expected
+
+
+def lose_the_history(store, sequencer):
+    """Kills the sequencer, and empties its queues."""
+    sequencer.kill()
+    stranger = Stranger(store.broker)
+    stranger.channel.queue_delete(store.name("kv3_history"))
+    stranger.channel.queue_delete(store.name("kv3_to_sequencer"))
+    stranger.channel.queue_declare(store.name("kv3_to_sequencer"), durable=True)
+    stranger.close()
+
+
+def test_a_waiting_command_gets_the_next_number_after_the_history_is_lost():
+    with Store("parte3", shared_broker()) as store:
+        sequencer, node = store.start("sequencer", "sequencer"), store.start("node1")
+        for key in "abc":
+            node.set(key, 1, wait=True)
+        lose_the_history(store, sequencer)
+        assert node.set("waiting", 1)["status"] == "ok"
+
+        node.pause()  # only the command can tell the sequencer the last number
+        sequencer.restart()
+        assert sequencer.wait_for("send", 4)[-1]["seq"] == 4
+        node.resume()
+        assert node.get("waiting", wait=True) == 1
+
+
+def test_the_sequencer_logs_that_it_has_reused_the_numbers_of_an_absent_node():
+    with Store("parte3", shared_broker()) as store:
+        sequencer, absent = store.start("sequencer", "sequencer"), store.start("node1")
+        for key in "abc":
+            absent.set(key, 1, wait=True)
+        absent.pause()
+        lose_the_history(store, sequencer)
+        sequencer.restart()
+        empty = store.start("node2")
+        assert empty.set("lost", 1, wait=True)["seq"] == 1
+
+        absent.resume()
+        sequencer.wait_for("recover", where=message_has("their numbers were in use"))
+        assert store.wait_until_equal([absent, empty]) == {"a": 1, "b": 1, "c": 1}
+
+
+def test_a_command_that_the_history_lacks_gets_a_second_number_from_a_new_sequencer():
+    """A crashing broker has put the numbered command into the node's queue only, and delivers it again."""
+    with Store("parte3", shared_broker()) as store:
+        sequencer, node = store.start("sequencer", "sequencer"), store.start("node1")
+        known = str(uuid.uuid4())
+        node.set("x", 1, wait=True, message_uuid=known)
+        node.set("y", 1, wait=True)
+        sequencer.stop()
+        stranger = Stranger(store.broker)
+        stranger.publish(
+            "", store.name("kv3_to_sequencer"), json.dumps(stranger.take(store.name("kv3_history")))
+        )
+        stranger.close()
+
+        sequencer.restart()
+        deliveries = node.wait_for("deliver", 2, where=lambda event: event["message_uuid"] == known)
+        assert [event["seq"] for event in deliveries] == [1, 3]
+
+
+def test_a_node_that_has_held_its_name_first_suspects_its_old_connection():
+    with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
+        node = store.start("node1", AMQP_URL=relay.url)
+        node.pause()
+        relay.cut()
+        store.start("namesake", NODE_ID="node1")
+        relay.restore()
+        node.resume()
+
+        node.wait_for("connect", where=message_has("another process already uses the name"))
+        before = node.screen().split("another process already uses the name")[0]
+        assert "waiting for the broker to drop this process's old connection" in before, before
 
 
 def test_a_reconnect_to_the_same_queue_is_not_taken_for_a_new_queue():
@@ -156,4 +257,4 @@ def long_a_sequencer_starts_even_if_reading_the_history_takes_longer_than_a_temp
 
 
 if __name__ == "__main__":
-    main(sys.modules[__name__], shares=2)
+    main(sys.modules[__name__], shares=3)

@@ -356,28 +356,27 @@ def run_sql(leader, sql):
         return database.execute(sql).fetchall()
 
 
-def test_the_log_is_compacted_and_keeps_all_keys():
+def write_many(leader, count):
+    load = [f"127.0.0.1:{leader.port()}", "/kv.KvService/Set", '{"key":"x","value":1}', str(count), "500"]
+    done = subprocess.run([program("tests/tools/kv_load"), *load], capture_output=True, timeout=5 * LIMIT)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_log_is_compacted_and_keeps_all_keys_and_the_last_10000_ids():
     with group() as store:
         leader, _ = start_all(store, 0)
-        before = leader.set("before", 1)["seq"]
-        done = subprocess.run(
-            [
-                program("tests/tools/kv_load"),
-                f"127.0.0.1:{leader.port()}",
-                "/kv.KvService/Set",
-                '{"key":"x","value":1}',
-                "25000",
-                "500",
-            ],
-            capture_output=True,
-            timeout=5 * LIMIT,
-        )
-        assert done.returncode == 0, done.stdout + done.stderr
+        known = str(uuid.uuid4())
+        leader.set("before", 1)
+        write_many(leader, 9999)
+        assert leader.set("x", 2, message_uuid=known)["seq"] == 10001
+        write_many(leader, 9999)
 
         leader.kill()
-        assert run_sql(leader, "SELECT count(*) FROM updates")[0][0] <= 20000
+        assert run_sql(leader, "SELECT count(*) FROM updates")[0][0] == 10000
         leader.restart()
-        assert leader.set("after", 1)["seq"] == before + 25001
+        assert leader.set("x", 2, message_uuid=known)["seq"] == 10001
+        assert leader.set("after", 1)["seq"] == 20001
+        leader.restart()  # now the log has a folded state and a later update
         assert leader.store() == {"before": 1, "x": 1, "after": 1}
 
 
@@ -390,7 +389,7 @@ def test_a_damaged_log_is_refused_in_one_line():
         run_sql(leader, "DELETE FROM updates WHERE seq = 3")
         leader.restart(ready=False)
         assert leader.process.wait(LIMIT) == 1
-        assert "goes on with 4 after 2: it is damaged" in leader.screen(), leader.screen()
+        assert "is damaged: update 4 follows update 2" in leader.screen(), leader.screen()
 
 
 def test_malformed_messages_are_discarded_and_stop_no_node():

@@ -71,6 +71,24 @@ BUGS = {
 }
 
 
+# These bugs need more commands than a window holds, or a lost disk.
+BUGS_AT_LIMITS = {
+    PARTE3: {
+        "skips only to a held command": [
+            "advance_past_gap(node);",
+            "order_give_up(&node->order, &node->actions);",
+        ],
+        "shares only a complete store": ["if (own.skipped == SUMMARY_UNKNOWN)", "if (1)"],
+        "numbers a waiting command from 1": ["learn_from_node(process, sender, seq);", ""],
+    },
+    PARTE4: {
+        "mixes two histories": ["leader_settle_dispute(node, note);", ""],
+        "loses updates silently": ["audit_tick(&node->audit);", ""],
+        "leaves the group without a leader": ["watch_successor(node);", ""],
+    },
+}
+
+
 def read_source(path):
     with open(os.path.join(ROOT, path), encoding="utf-8") as file:
         return file.read()
@@ -108,7 +126,7 @@ def with_bug(folder, old, new):
     return re.sub(pattern, new, read_source(paths[0])) + rule
 
 
-def search(simulation, seed, runs=2000):
+def search(simulation, seed, runs=2000, **settings):
     shutil.rmtree(simulation + ".found", ignore_errors=True)
     form = "--text" if seed == 0 else "--json"  # the text needs a further search for a short story
     return subprocess.run(
@@ -116,7 +134,7 @@ def search(simulation, seed, runs=2000):
         capture_output=True,
         text=True,
         check=False,
-        env=os.environ | {"TRY_RUNS": str(runs)},
+        env=os.environ | {"TRY_RUNS": str(runs)} | settings,
     )
 
 
@@ -153,6 +171,21 @@ def long_every_seed_accepts_the_real_programs_and_finds_each_bug():
     seeds = range(1, int(os.environ.get("SEEDS", "1")) + 1)
     expect_correct(seeds)
     expect_found([0, *seeds])
+
+
+def test_the_real_programs_make_progress_with_tiny_limits():
+    for folder in BUGS_AT_LIMITS:
+        with simulation_of(folder, read_source(f"{folder}/order.c")) as simulation:
+            done = search(simulation, 0, 1000, TRY_LIMITS="yes")
+            assert done.returncode == 0, f"{folder}: {done.stdout}"
+
+
+def long_tiny_limits_reveal_their_bugs():
+    for folder, bugs in BUGS_AT_LIMITS.items():
+        for name, change in bugs.items():
+            with simulation_of(folder, with_bug(folder, *change)) as simulation:
+                searches = (search(simulation, 1, runs, TRY_LIMITS="yes") for runs in (20, 200, 2000))
+                assert any(done.returncode == 1 for done in searches), name
 
 
 def test_the_simulated_link_behaves_like_the_real_one():

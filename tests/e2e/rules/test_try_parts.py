@@ -76,7 +76,7 @@ def test_a_second_search_for_one_task_waits():
         )
         assert "waiting for another lab try" in second.stderr.readline()
     out, _ = second.communicate()
-    assert second.returncode == 0 and "Everything that is promised held" in out, out
+    assert second.returncode == 0 and "All promised guarantees held" in out, out
 
 
 def long_the_answer_is_the_same_on_one_processor():
@@ -291,7 +291,7 @@ def test_a_random_rule_gets_no_verdict():
     # The lab refuses the first condition at once, and the second when it repeats a run.
     for condition in ("rand() != 0", "mrand48() % 500 != 0"):
         status, out, _ = try_rule("parte2", STDLIB, (DELIVER, f"if ({condition}) {DELIVER}"))
-        assert status == 2 and "the rule does not do the same twice" in out, out
+        assert status == 2 and "the rule is not deterministic" in out, out
 
 
 def test_a_memory_error_names_its_line():

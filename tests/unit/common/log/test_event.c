@@ -175,7 +175,7 @@ static void a_discard_logs_its_reason_and_its_origin(void **state)
     struct error error;
     const char *wanted = LINE("warning", "discard",
                               "\"reason\":\"field_value\",\"from\":\"127.0.0.1:5007\","
-                              "\"message\":\"command_type is \\\"??\\\", it must be SET, GET or PRINT\"");
+                              "\"message\":\"command_type is \\\"??\\\": it must be SET, GET or PRINT\"");
 
     open_json(&unit, LOG_INFO);
     assert_null(message_decode(TEXT("{\"command_type\":\"\\u001b\\u009b\"}"), MESSAGE_DATAGRAM_MAX, &error));

@@ -1,0 +1,114 @@
+#!/usr/bin/python3
+"""Parte 4: the leader is down or replaced. The replicas agree in the end, and a node logs what is lost."""
+
+import concurrent.futures
+import os
+import subprocess
+import sys
+
+from ordem import LIMIT, program
+from ports import reserved_port
+from rabbitmq import shared_broker
+from replica_group import Relay, Store, message_has
+from tap import main
+
+
+def start_with_writes(store, keys, restarts=0, **settings):
+    leader = store.start("leader", "leader", **settings)
+    for _ in range(restarts):
+        leader.restart()
+    follower = store.start("follower1", "follower")
+    for key in keys:
+        leader.set(key, "old")
+    store.wait_until_equal([leader, follower])
+    return leader, follower
+
+
+def wait_for_loss(node, numbers):
+    node.wait_for("recover", where=message_has(f"updates of an earlier leader are lost ({numbers})"))
+
+
+def test_while_the_leader_is_down_a_follower_only_reads_and_a_client_retries():
+    with Store("parte4", shared_broker()) as store, reserved_port() as port:
+        leader, follower = start_with_writes(store, "a", RPC_PORT=str(port))
+        leader.kill()
+
+        def write(timeout):
+            client = [program("parte4"), "client", "--target", f"127.0.0.1:{port}", "--timeout", str(timeout)]
+            return subprocess.run(client, input=b"SET b new\n", capture_output=True, check=False).returncode
+
+        with concurrent.futures.ThreadPoolExecutor() as clients:
+            patient = clients.submit(write, LIMIT)
+            assert write(timeout=2) != 0
+            assert follower.get("a") == "old" and follower.set("a", "new")["status"] == "error"
+            leader.restart()
+            assert patient.result() == 0
+        assert store.wait_until_equal([leader, follower]) == {"a": "old", "b": "new"}
+        assert follower.events("elect") == [] and "are lost" not in follower.screen()
+
+
+def test_a_late_follower_keeps_no_mix_of_two_leaders_with_one_epoch():
+    with Store("parte4", shared_broker()) as store, Relay(store.broker) as relay:
+        leader = store.start("leader", "leader")
+        follower = store.start("follower1", "follower", AMQP_URL=relay.url)
+        for key in "ab":
+            leader.set(key, "old")
+        store.wait_until_equal([leader, follower])
+        relay.cut()
+        leader.kill()
+
+        second = store.start("leader2", "leader")
+        assert [second.set(key, "new")["epoch"] for key in "acd"] == [1, 1, 1]
+        relay.restore()
+        wait_for_loss(follower, "numbers 1 to 2")
+        assert store.wait_until_equal([second, follower]) == {"a": "new", "c": "new", "d": "new"}
+
+
+def test_a_leader_that_steps_down_for_a_dead_one_exits_and_leads_after_a_restart():
+    with Store("parte4", shared_broker()) as store:
+        leader, follower = start_with_writes(store, "ab", restarts=1)
+        follower.pause()
+        leader.kill()
+        second = store.start("leader2", "leader")
+        second.set("c", "new")
+
+        follower.resume()
+        assert second.process.wait(LIMIT) == 1
+        assert "restart this node" in second.events("stop")[-1]["message"]
+        second.restart()
+        wait_for_loss(second, "number 1")
+        assert second.set("d", "new")["status"] == "ok"
+        assert store.wait_until_equal([second, follower]) == {"a": "old", "b": "old", "d": "new"}
+
+
+def test_a_follower_logs_the_loss_of_an_update_that_was_in_flight():
+    with Store("parte4", shared_broker()) as store:
+        leader, follower = start_with_writes(store, "a")
+        follower.stop()
+        assert leader.set("b", "old")["status"] == "ok"  # it waits in the follower's queue
+        leader.kill()
+        second = store.start("leader2", "leader")
+        second.restart()  # its epoch is now higher than that of the update
+
+        follower.restart()
+        wait_for_loss(follower, "number 2")
+        assert store.wait_until_equal([second, follower]) == {}
+
+
+def test_of_another_groups_log_and_this_groups_store_the_newer_epoch_wins():
+    for foreign_restarts, own_restarts, expected in ((1, 0, "xyz"), (0, 2, "ab")):
+        with Store("parte4", shared_broker()) as other, Store("parte4", shared_broker()) as store:
+            start_with_writes(other, "xyz", foreign_restarts)[0].kill()
+            leader, follower = start_with_writes(store, "ab", own_restarts)
+            leader.kill()
+
+            second = store.start("leader2", "leader", DATA_DIR=os.path.join(other.folder, "data-leader"))
+            if expected == "xyz":
+                wait_for_loss(follower, "numbers 1 to 2")
+            else:
+                wait_for_loss(second, "numbers 1 to 3")
+            assert sorted(store.wait_until_equal([second, follower])) == list(expected)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
