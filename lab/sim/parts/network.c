@@ -57,6 +57,7 @@ struct sim_queue {
     struct sim_link *owner;
     struct packet *waiting;
     struct packet *received; /* the newest first */
+    struct packet *dropped;  /* because of max_length */
 };
 
 struct sim_link {
@@ -119,6 +120,22 @@ static struct packet *take_first(struct packet **list)
     return first;
 }
 
+static bool has_copy(const struct packet *list, const struct packet *packet)
+{
+    while (list != NULL && !text_equal(list->body, packet->body)) {
+        list = list->next;
+    }
+    return list != NULL;
+}
+
+/* A real sequencer's prefetch keeps its repeated publishes from filling the history. This broker has no
+ * prefetch, so a tiny history takes each message once. */
+static bool would_crowd_history(const struct sim_queue *queue, const struct packet *packet)
+{
+    return sim.limit > 0 && queue->max_length > 0 &&
+           (has_copy(queue->waiting, packet) || has_copy(queue->dropped, packet));
+}
+
 static void enqueue(struct sim_queue *queue, const struct packet *packet)
 {
     struct packet *copy = sim_allocate(sizeof *copy);
@@ -127,7 +144,8 @@ static void enqueue(struct sim_queue *queue, const struct packet *packet)
     copy->place = ++queue->added;
     DL_APPEND(queue->waiting, copy);
     if (queue->max_length > 0 && copy->place - queue->waiting->place >= queue->max_length) {
-        take_first(&queue->waiting);
+        struct packet *oldest = take_first(&queue->waiting);
+        DL_APPEND(queue->dropped, oldest);
     }
 }
 
@@ -174,7 +192,7 @@ static void route(const struct packet *packet, bool dying)
         network.torn = NULL;
     }
     for (struct sim_queue *queue = network.queues; queue < network.queues + network.count; queue++) {
-        if (!is_bound(queue, packet)) {
+        if (!is_bound(queue, packet) || would_crowd_history(queue, packet)) {
             continue;
         }
         if (dying && random_below(&sim.step_random, 2) == 0) {
