@@ -84,14 +84,14 @@ static bool is_plain(unsigned char c)
 
 /* Tests eight bytes at once. A byte's top bit gets set if it is below 0x20, ", \, 0x7F or not ASCII. A borrow
  * can cause a false positive after such a byte, but no false negative. */
-static bool are_plain(uint64_t eight)
+static uint64_t mark_special(uint64_t eight)
 {
     uint64_t quote = eight ^ EACH_BYTE('"');
     uint64_t backslash = eight ^ EACH_BYTE('\\');
     uint64_t del = eight ^ EACH_BYTE(0x7F);
     uint64_t found = (eight - EACH_BYTE(0x20)) | (quote - EACH_BYTE(1)) | (backslash - EACH_BYTE(1)) |
                      (del - EACH_BYTE(1)) | eight;
-    return (found & EACH_BYTE(0x80)) == 0;
+    return found & EACH_BYTE(0x80);
 }
 
 size_t text_plain_length(struct text text)
@@ -101,7 +101,11 @@ size_t text_plain_length(struct text text)
 
     for (; text.length - i >= sizeof eight; i += sizeof eight) {
         memcpy(&eight, text.bytes + i, sizeof eight);
-        if (!are_plain(eight)) {
+        uint64_t marks = mark_special(eight);
+        if (marks != 0 && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__) {
+            return i + (size_t)__builtin_ctzll(marks) / 8; /* the lowest mark is never a false positive */
+        }
+        if (marks != 0) {
             break;
         }
     }
