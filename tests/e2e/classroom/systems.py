@@ -53,7 +53,7 @@ class Part(System):
     def read_replica(self, machine):
         local_client = self.clients[0].replace("192.168.0.10", "localhost")
         answer, _ = machine.start(local_client).communicate("PRINT\n", LIMIT)
-        return sorted(json.loads(answer or "{}").get("snapshot", {}))
+        return sorted(json.loads(json.loads(answer or "{}").get("snapshot", "{}")))
 
 
 class Paxos(System):
