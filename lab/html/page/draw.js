@@ -238,8 +238,8 @@ class Drawing extends Sheet {
     const length = Math.hypot(x2 - controlX, y2 - controlY);
     const dx = (x2 - controlX) / length;
     const dy = (y2 - controlY) / length;
-    const endX = x1 + dx * (length - 4); /* it stops before the event's mark */
-    const endY = y1 + dy * (length - 4);
+    const endX = x2 - dx * 4; /* it stops before the event's mark */
+    const endY = y2 - dy * 4;
     this.setPen(colour, width, dash);
     this.paper.beginPath();
     this.paper.moveTo(x1, y1);

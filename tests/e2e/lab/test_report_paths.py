@@ -272,10 +272,17 @@ def long_a_report_without_a_violation_opens_on_one_write():
     assert {"accept", "accepted", "2 votes", "OK"} <= set(labels_of(browser))
 
 
+# Draws an arrow whose straight line meets a mark. Returns whether there is ink at the mark, and at the head.
+ARROW_PAST_A_MARK = """
+const paper = make("canvas", { width: 600, height: 200 }).getContext("2d");
+const drawing = Object.assign(Object.create(Drawing.prototype), { paper, drawn: {} });
+drawing.arrow(0, 130, 540, 10, "black", 2, { bend: chooseBend(0, 130, 540, 10, [{ x: 180, y: 90 }]) });
+return [[180, 90], [540, 10]].map(([x, y]) => paper.getImageData(x - 5, y - 5, 10, 10).data.some(Boolean));
+"""
+
+
 def long_an_arrow_bends_around_the_mark_of_a_third_process():
-    browser = open_on_projector(report_of(PAXOS))
-    bends = [browser.run(f"return chooseBend(0, 120, 540, 0, [{{x: {x}, y: 80}}])") for x in (180, 500)]
-    assert bends[0] != 0 and bends[1] == 0, bends
+    assert open_on_projector(report_of(PAXOS)).run(ARROW_PAST_A_MARK) == [False, True]
 
 
 def long_the_path_of_a_post_has_its_lamport_clocks():
