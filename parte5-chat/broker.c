@@ -155,7 +155,7 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
         refuse(broker, frames, count, CHAT_NO_SERVER, false);
     } else if (forward(broker, frames, count, &error) != 0) {
         if (log_limit_admit(&broker->refusals, uv_now(&broker->process.runtime.loop))) {
-            log_say(&broker->process.log, LOG_WARNING, "discard", "a question is refused: %s", error.text);
+            log_say(&broker->process.log, LOG_WARNING, "discard", "a request was refused: %s", error.text);
         }
         refuse(broker, frames, count, CHAT_NO_SERVER, false);
     }
@@ -340,7 +340,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     keep_roll(broker);
     repeat_unanswered(broker, now_ms);
     if (suppressed > 0) {
-        log_say(&process->log, LOG_WARNING, "discard", "%llu more questions were refused",
+        log_say(&process->log, LOG_WARNING, "discard", "%llu more requests were refused",
                 (unsigned long long)suppressed);
     }
 }

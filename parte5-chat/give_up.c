@@ -54,8 +54,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         return;
     }
     if (answer->service != SERVICE_GIVE_UP) {
-        fprintf(stderr, _("%s answers: it is not gone, and the others wait until it has read its files\n"),
-                name);
+        fprintf(stderr, _("%s still answers, so it cannot be given up; it may be loading its files\n"), name);
         process_leave(&command->process);
     } else if (answer->status == STATUS_OK) {
         printf(_("%s leads without %.*s.\n"
@@ -91,7 +90,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
 static int read_names(struct give_up *command, char *const names[], size_t count, struct error *error)
 {
     if (config_text("SERVERS", NULL) == NULL) {
-        return error_set(error, ERROR_CONFIG, "SERVERS is not set: give it the value that the servers have");
+        return error_set(error, ERROR_CONFIG, "SERVERS is not set: use the same value as the servers");
     }
     if (members_read(&command->members, NULL, error) != 0) {
         return error->code;

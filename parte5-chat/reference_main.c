@@ -123,7 +123,9 @@ static int rank_members(struct reference_process *reference, struct error *error
         if (rank < 0) {
             code = rank;
         } else if (rank != (int)i) {
-            code = error_set(error, ERROR_CONFIG, "SERVERS has %s in place %u, %.200s has it in place %d",
+            code = error_set(error, ERROR_CONFIG,
+                             "%s is number %u in SERVERS, but %.150s gives it rank %d: correct SERVERS, or "
+                             "delete that file",
                              members.items[i].name, i, reference->path, rank);
         }
     }

@@ -216,7 +216,8 @@ int lock_file_read(const struct lock_file *file, struct lock *lock, struct error
         return 0;
     }
     if (reason == 0 || reason == EFBIG) {
-        return error_set(error, ERROR_FILE, "%.200s is damaged: while no server leads, remove it", path);
+        return error_set(error, ERROR_FILE,
+                         "%.200s is damaged: make sure that no server leads, and remove it", path);
     }
     return result_of(path, reason, error);
 }

@@ -45,8 +45,8 @@ int members_read(struct chat_members *members, const char *fallback, struct erro
     free(copy);
     if (!valid) {
         return error_set(error, ERROR_CONFIG,
-                         "SERVERS is \"%.100s\": 1 to %d servers like server1=127.0.0.1:5560, each with a "
-                         "name of its own and separated by commas, are allowed",
+                         "SERVERS is \"%.100s\", but must list 1 to %d servers with different names, as in "
+                         "server1=127.0.0.1:5560,server2=127.0.0.1:5561",
                          setting, SERVERS_MAX);
     }
     return 0;

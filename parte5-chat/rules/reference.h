@@ -35,7 +35,7 @@ void reference_tick(struct reference *reference, uint64_t now_ms);
 /* Returns the set of the live servers' numbers. */
 uint64_t reference_list(const struct reference *reference);
 
-/* Returns the name for a number, or no text. The name is not copied. */
+/* Returns the name for a number, or an empty text if the number is unknown. The name is not copied. */
 struct text reference_name(const struct reference *reference, unsigned number);
 
 #endif

@@ -21,7 +21,7 @@ int passwords_open(struct passwords *passwords, uv_loop_t *loop, struct error *e
     randombytes_buf(random, sizeof random);
     if (crypto_pwhash_str_alg(passwords->decoy, (const char *)random, sizeof random, operations, memory,
                               crypto_pwhash_ALG_ARGON2ID13) != 0) {
-        return error_set(error, ERROR_PROCESS, "no memory for the hash of a password: %zu MiB are needed",
+        return error_set(error, ERROR_PROCESS, "not enough memory: hashing a password needs %zu MiB",
                          memory >> 20);
     }
     return 0;

@@ -195,8 +195,8 @@ bool token_check(const struct token_key *key, struct text token, int64_t now_s,
 int token_key_from_text(struct token_key *key, struct text secret, struct error *error)
 {
     if (secret.length < TOKEN_KEY_MIN || secret.length > TOKEN_KEY_MAX) {
-        return error_set(error, ERROR_CONFIG, "JWT_SECRET has %zu bytes: %d to %d are allowed", secret.length,
-                         TOKEN_KEY_MIN, TOKEN_KEY_MAX);
+        return error_set(error, ERROR_CONFIG, "JWT_SECRET has %zu bytes, but must have %d to %d",
+                         secret.length, TOKEN_KEY_MIN, TOKEN_KEY_MAX);
     }
     memcpy(key->bytes, secret.bytes, secret.length);
     key->length = (int)secret.length;
@@ -250,7 +250,7 @@ static int read_key(int descriptor, const char *path, struct token_key *key, str
     }
     if ((status.st_mode & 077) != 0) {
         return refuse(path,
-                      N_("others may read or write it (chmod 600), and may have done so; if chmod has no "
+                      N_("other users can read or write it: run chmod 600; if chmod has no "
                          "effect there, set JWT_SECRET"),
                       error);
     }
@@ -260,7 +260,7 @@ static int read_key(int descriptor, const char *path, struct token_key *key, str
     key->length = FILE_KEY_LENGTH;
     sodium_memzero(digits, sizeof digits);
     if (!valid) {
-        return refuse(path, N_("it does not hold 64 hexadecimal digits on a line"), error);
+        return refuse(path, N_("it must contain one line of 64 hexadecimal digits"), error);
     }
     return 0;
 }

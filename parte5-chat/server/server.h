@@ -345,8 +345,8 @@ void server_log_no_broker(struct server *server);
 
 /* ---- server_replicated.c ---- */
 
-/* Starts the election and the replication from the state of the disk. */
-void server_restart_rules(struct server *server);
+/* Sets aside a log that has no clients' writes, and restarts the rules. */
+void server_start_afresh(struct server *server);
 
 /* ---- server_presence.c ---- */
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #define SUMMARY_BUSY_MS 5000  /* the pause before the first summary, and before one that has changes */
-#define SUMMARY_IDLE_MS 60000 /* the pause before one that has only heartbeats, and in a composition */
+#define SUMMARY_IDLE_MS 60000 /* the pause before one that has only heartbeats, and under Compose */
 
 /* ---- epochs ---- */
 
@@ -50,7 +50,7 @@ void server_tick_summary(struct server *server, uint64_t now_ms)
     struct server_summary *summary = &server->summary;
     struct log *log = &server->process.log;
     bool has_news = summary->changes > 0 || summary->clock_rounds > 0 || !summary->has_logged;
-    /* In a composition the bots write all the time, and all servers share one screen with the guide. */
+    /* Under Compose the bots write all the time, and all servers share one screen with the guide. */
     bool hurries = has_news && log->options.group == NULL;
 
     if (summary->since_ms == 0) {

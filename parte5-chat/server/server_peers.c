@@ -317,7 +317,8 @@ static void hear_rank(struct server *server, int64_t rank)
     server->ranked = rank == server->self || rank > server->members.count;
     if (!server->ranked) {
         struct error error;
-        error_set(&error, ERROR_CONFIG, "the reference server says rank %d, SERVERS says %u", (int)rank,
+        error_set(&error, ERROR_CONFIG,
+                  "the reference server assigned rank %d, but this server is number %u in SERVERS", (int)rank,
                   server->self);
         process_discard(&server->process, &error, "the reference server");
     }

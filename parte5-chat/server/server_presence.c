@@ -24,14 +24,6 @@ static void update_identity(struct server *server)
     }
 }
 
-/* A log without clients' writes is worth nothing, so the server sets it aside and joins the other chat. */
-static void start_afresh(struct server *server)
-{
-    (void)store_cut(&server->store, CHANGE_NO_SEQ, &server->chat.changes);
-    chat_cut(&server->chat, CHANGE_NO_SEQ);
-    server_restart_rules(server);
-}
-
 /* Returns true if the chat of a peer prevails. Servers that start a little later may still change that. */
 static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
 {
@@ -45,7 +37,7 @@ static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
     }
     server->foreign_ms += passed_ms;
     if (own->standing == STANDING_BLANK) {
-        start_afresh(server);
+        server_start_afresh(server);
     } else if (server->foreign_ms >= server->timeout_ms + server->patience_ms) {
         error_set(&error, ERROR_CONFIG,
                   "%.120s holds another chat's data. To join the chat of %s, start afresh: move that folder "
@@ -84,7 +76,7 @@ static void log_cut_off(struct server *server)
         }
     }
     log_say(&server->process.log, LOG_WARNING, "unreachable",
-            "this server is cut off from live servers, so it leaves the clients to them");
+            "this server is cut off from live servers, so it stops answering clients");
 }
 
 static void check_fitness(struct server *server)
@@ -99,7 +91,7 @@ static void check_fitness(struct server *server)
     if (!fitness_may_answer(&server->fitness)) {
         log_cut_off(server);
     } else if (server->fitness.verdict == FITNESS_FIT) {
-        log_say(&server->process.log, LOG_INFO, "connect", "this server resumes its full service");
+        log_say(&server->process.log, LOG_INFO, "connect", "this server resumes normal service");
     } else {
         server_log_no_broker(server);
     }

@@ -161,7 +161,7 @@ static void tick(struct server *server, uint64_t now_ms, struct coordinations *o
 
     if (unlogged > 0) {
         log_problem(server, server->lease.leading ? "leads" : "waits",
-                    "the volume could not be used, again and again", unlogged);
+                    "further attempts to use the volume have failed", unlogged);
     }
     if (server->lock_failed) {
         struct coordination retry = server->lock_retry;

@@ -7,6 +7,7 @@ import resource
 import subprocess
 import sys
 import uuid
+from pathlib import Path
 
 import zmq
 
@@ -330,6 +331,65 @@ def test_one_server_whose_disk_fails_serves_reads():
             check_reads(client, count)
             assert publish(client, count)["message"] == "the disk fails: nothing is written any more"
         assert numbers(chat.data(1)) == list(range(count))
+
+
+# A library that makes one fdatasync() fail, as soon as the file TRIGGER exists.
+ONE_FLUSH_FAILS = """
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+int fdatasync(int descriptor)
+{
+    if (unlink(getenv("TRIGGER")) == 0) {
+        errno = EIO;
+        return -1;
+    }
+    return fsync(descriptor);
+}
+"""
+
+
+def start_with_failing_flush(chat):
+    """Starts server1, and returns its trigger."""
+    library, trigger = f"{chat.folder}/one_flush_fails.so", Path(chat.folder, "trigger")
+    subprocess.run(
+        ["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=ONE_FLUSH_FAILS, text=True, check=True
+    )
+    chat.start_server(1, LD_PRELOAD=library, TRIGGER=str(trigger))
+    return trigger
+
+
+# No sanitizer: a sanitizer must be the first library.
+def test_after_one_failed_flush_a_server_writes_nothing_until_it_is_restarted():
+    with Chat(servers=1) as chat, chat.client() as client:
+        chat.servers[1].stop()
+        trigger = start_with_failing_flush(chat)
+        create_ana_and_geral(client)
+        trigger.touch()
+        for _ in range(3):
+            assert publish(client, 0)["message"] == "the disk fails: nothing is written any more"
+
+        chat.servers[1].stop()
+        chat.start_server(1)
+        check_reads(client, publish_one(client, 0))
+
+
+# No sanitizer: a sanitizer must be the first library.
+def test_after_a_failed_flush_on_a_volume_the_next_leader_copies_the_data():
+    with SharedChat(start=0, LEASE_MS="3600000") as chat, chat.client() as client:
+        trigger = start_with_failing_flush(chat)
+        create_ana_and_geral(client)
+        count = publish_one(client, 0)
+        trigger.touch()
+        with Socket(zmq.REQ, chat.broker.endpoint("CLIENTS_PORT")) as writer:
+            writer.socket.send_json({"service": "login", "data": {"user": "rui"}})
+            wait_until(lambda: chat.servers[1].events("step_down"), "the end of the epoch")
+        assert disk_events(chat.servers[1], "lost")
+
+        os.unlink(chat.path("reign-1", "leader.lock"))  # the next leader need not wait for the lease
+        check_reads(client, publish_one(client, count))
+        assert chat.lock()["fence"] == 2
 
 
 def test_a_leader_on_a_full_volume_goes_on_leading_and_serves_reads():

@@ -272,7 +272,9 @@ def test_a_torn_end_is_dropped_with_a_warning_wherever_it_was_torn():
             torn = tail[: draw.randrange(1, len(tail))]
             write(path, read(path) + torn)
             chat.start_server(1)
-            assert any("the last line was cut" in str(event) for event in chat.servers[1].events("recover"))
+            assert any(
+                "the last line is truncated" in str(event) for event in chat.servers[1].events("recover")
+            )
             assert chat.data(1)[: len(before)] == before
 
             post(client, "after")

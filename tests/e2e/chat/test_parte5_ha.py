@@ -478,7 +478,7 @@ def test_a_takeover_logs_the_torn_line_that_it_drops():
         chat.start_server(1)
         chat.leader()
         messages = [event.get("message", "") for event in chat.servers[1].events()]
-        assert any("usuarios.json: the last line was cut" in message for message in messages), messages
+        assert any("usuarios.json: the last line is truncated" in message for message in messages), messages
 
 
 def test_a_server_stops_cleanly_during_a_takeover():

@@ -164,9 +164,12 @@ def remove_chat_id(folder):
 def bring_other_data(chat, number, has_posts=True, is_old=False):
     """Replaces a server's folder by that of another chat, whose epoch is higher."""
     with Chat(1) as other, other.client() as client:
-        for _ in range(4):
-            restart(other, 1)
-            wait_until(other.strongest_leads, "a new epoch")
+        other.servers[1].stop()
+        (folder_of(other, 1) / "epoch.json").write_text(
+            json.dumps({"epoch": chat.data(2)[-1]["epoch"] + 640})
+        )
+        other.start_server(1)
+        wait_until(other.strongest_leads, "a new epoch")
         if has_posts:
             create_ana_and_geral(client)
             post(client, "theirs")
@@ -205,11 +208,14 @@ def test_a_backup_with_old_data_of_another_chat_stops_and_can_start_afresh():
 def test_a_server_joins_by_itself_if_its_other_chat_had_no_writes():
     with Chat(2) as chat, chat.client() as client:
         create_ana_and_geral(client)
-        chat.kill(1)
-        post(client, "ours")
-        bring_other_data(chat, 1, has_posts=False)
-        chat.start_server(1)
-        assert posts_in(chat.same_data()) == ["ours"]
+        for count, is_old in (1, True), (2, False):
+            chat.kill(1)
+            post(client, "ours")
+            bring_other_data(chat, 1, has_posts=False, is_old=is_old)
+            chat.start_server(1)
+            assert posts_in(chat.same_data()) == count * ["ours"]
+            wait_until(chat.strongest_leads, "server1 leads")
+            client.ask("login", user="ana")  # with this write, server2 learns that it is in sync
 
 
 def test_a_server_with_the_volume_of_another_chat_stops():

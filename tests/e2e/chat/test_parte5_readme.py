@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from chat import read_changes
 from chat_steps import posts_in
@@ -193,13 +194,18 @@ def test_the_terminals_run_as_the_page_says():
         found = [line for line in again if "ana" in line]
         assert found == ["[sala] ana: bom dia", "[sala] ana: de novo"], again
 
+        bot, _ = terminals.processes[-1]
+        bot.terminate()
+        bot.wait(LIMIT)
+        terminals.type(next(line for line in typed if line.startswith(f"NODE_ID={terminals.name_of(first)}")))
+        files = [Path(terminals.folder, f"data/server{n}/publications.json") for n in (1, 2, 3)]
+        wait_until(lambda: len({file.read_bytes() for file in files}) == 1, "equal disks")
         for process, _ in reversed(terminals.processes):
             process.terminate()
             process.wait(LIMIT)
         judged = subprocess.run(
             compare, shell=True, cwd=terminals.folder, capture_output=True, text=True, timeout=LIMIT
         )
-        print(judged.stdout)
         assert judged.returncode == 0 and re.search(
             r"nothing acknowledged lost +[1-9]", judged.stdout
         ), judged

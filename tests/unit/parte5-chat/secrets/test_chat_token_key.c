@@ -21,7 +21,7 @@ static void a_secret_that_is_too_short_or_too_long_is_refused(void **state)
 
     memset(secret, 'x', sizeof secret);
     assert_int_equal(token_key_from_text(&key, (struct text){secret, 31}, &error), ERROR_CONFIG);
-    assert_string_equal(error.text, "JWT_SECRET has 31 bytes: 32 to 1024 are allowed");
+    assert_string_equal(error.text, "JWT_SECRET has 31 bytes, but must have 32 to 1024");
     assert_int_equal(token_key_from_text(&key, (struct text){secret, 1025}, &error), ERROR_CONFIG);
     assert_int_equal(token_key_from_text(&key, (struct text){secret, 32}, &error), 0);
     assert_int_equal(token_key_from_text(&key, (struct text){secret, 1024}, &error), 0);
@@ -114,7 +114,7 @@ static void a_secret_that_others_may_read_is_refused(void **state)
     for (mode_t bit = 1; bit < 0100; bit <<= 1) {
         assert_int_equal(chmod(folder->file, 0600 | bit), 0);
         assert_int_equal(token_key_from_folder(&key, folder->path, &error), ERROR_FILE);
-        assert_non_null(strstr(error.text, "others may read or write it"));
+        assert_non_null(strstr(error.text, "other users can read or write it"));
     }
     assert_int_equal(chmod(folder->file, 0400), 0);
     assert_int_equal(token_key_from_folder(&key, folder->path, NULL), 0);
