@@ -27,8 +27,8 @@ static int check_lost(const char *path, struct error *error)
 {
     if (is_empty(path) && !is_empty(PATH_OF("%s-wal", path))) {
         return error_set(error, ERROR_FILE,
-                         "%.140s is empty or gone, and with it what this member has promised: bring it "
-                         "back, or remove its whole folder to begin anew",
+                         "%.140s is missing or empty, so this member's promises are lost: restore it, or "
+                         "delete its folder to start afresh",
                          path);
     }
     return 0;
@@ -73,8 +73,8 @@ int database_open(struct database *database, const char *folder, const char *fil
                          "%s: its file system has no locks; choose a local folder with DATA_DIR", path);
     }
     if (status == SQLITE_BUSY) {
-        return error_set(error, ERROR_FILE, "%s: another process has it open (DATA_DIR says where it is)",
-                         path);
+        return error_set(error, ERROR_FILE,
+                         "%s: another process has it open; give each process its own DATA_DIR", path);
     }
     if (status != SQLITE_OK) {
         return error_set_because(error, ERROR_FILE, sqlite3_errmsg(database->sqlite), "%s", path);

@@ -64,12 +64,12 @@ static int check_owner(struct acceptor_log *log, const char *folder, uint32_t id
     snprintf(sql, sizeof sql,
              "INSERT INTO acceptor SELECT %" PRIu32 ", 0, 0, 0 WHERE NOT EXISTS (SELECT * FROM acceptor)",
              id);
-    if ((id != ACCEPTOR_ANY && database_run(database, sql, N_("making its row"), error) != 0) ||
+    if ((id != ACCEPTOR_ANY && database_run(database, sql, N_("initialising"), error) != 0) ||
         database_each(database, "SELECT id FROM acceptor", take_owner, log, error) != 0) {
         return error->code;
     }
     if (id != ACCEPTOR_ANY && log->owner != id) {
-        return error_set(error, ERROR_FILE, "%s belongs to acceptor %" PRId64 ", and NODE_ID is %" PRIu32,
+        return error_set(error, ERROR_FILE, "%s belongs to acceptor %" PRId64 ", but NODE_ID is %" PRIu32,
                          PATH_OF("%s/acceptor.db", folder), (int64_t)log->owner, id);
     }
     return 0;
@@ -283,7 +283,7 @@ int acceptor_log_read(struct acceptor_log *log, unsigned learners, struct accept
     const char *accepted = "SELECT instance, round, proposer, value FROM accepted ORDER BY instance";
 
     *acceptor = (struct acceptor){.id = log->owner, .learners = learners};
-    if (database_run(database, make_membership, N_("making its row"), error) != 0 ||
+    if (database_run(database, make_membership, N_("initialising"), error) != 0 ||
         database_each(database, membership, take_membership, acceptor, error) != 0 ||
         database_each(database, promise, take_promise, acceptor, error) != 0 ||
         database_each(database, accepted, take_accepted, acceptor, error) != 0) {

@@ -52,8 +52,8 @@ static int add_disk(struct members_change *change, struct text folder, uint32_t 
     text_copy(file->folder, sizeof file->folder, folder);
     const char *path = PATH_OF("%s/acceptor.db", file->folder);
     if (number == 0 && stat(path, &file->status) != 0) {
-        return error_set(error, ERROR_FILE, "there is no %.200s: --from names the folders of old members",
-                         path);
+        return error_set(error, ERROR_FILE,
+                         "%.200s does not exist: --from must name the folders of old members", path);
     }
     if (directory_make(file->folder, "--to", error) != 0) {
         return error->code;
@@ -95,7 +95,7 @@ static int add_disks(struct members_change *change, const char *list, bool stay,
         size_t length = strcspn(list, ",");
         number++;
         if (number > PAXOS_MEMBERS_MAX || length == 0 || length >= FOLDER_MAX) {
-            return error_set(error, ERROR_CONFIG, "%s takes 1 to %d folders with commas between them",
+            return error_set(error, ERROR_CONFIG, "%s must list 1 to %d folders, separated by commas",
                              stay ? "--to" : "--from", PAXOS_MEMBERS_MAX);
         }
         code = add_disk(change, (struct text){list, length}, stay ? number : 0, error);
@@ -160,16 +160,16 @@ static int change_members(struct members_change *change, struct error *error)
     case SUCCESSION_FOREIGN:
         return error_set(
             error, ERROR_CONFIG,
-            "%.200s has a history of its own: name it in --from if it is an old member, or begin "
-            "with an empty folder",
+            "%.200s already holds data: name it in --from if it is an old member, or use an empty folder",
             change->files[foreign].folder);
     case SUCCESSION_FEW:
-        return error_set(error, ERROR_CONFIG,
-                         "--from and --to must name a majority of the old members: without it what they "
-                         "decided could be lost");
+        return error_set(
+            error, ERROR_CONFIG,
+            "--from and --to must name a majority of the old members, or decided commands could be lost");
     default:
-        return error_set(error, ERROR_CONFIG,
-                         "nothing was ever accepted there: a new cluster needs no change of members");
+        return error_set(
+            error, ERROR_CONFIG,
+            "these acceptors have accepted nothing yet: a new cluster needs no change of members");
     }
 }
 

@@ -30,7 +30,7 @@ static int read_share(const struct json_object *body, double *share, struct erro
     text_copy(digits, sizeof digits, member->text);
     *share = strtod(digits, NULL);
     if (member->kind != JSON_NUMBER || member->text.length >= sizeof digits || *share < 0 || *share > 1) {
-        return error_set(error, ERROR_FIELD_VALUE, "readShare is %.*s: a number from 0 to 1 is allowed",
+        return error_set(error, ERROR_FIELD_VALUE, "readShare is %.*s: it must be a number from 0 to 1",
                          text_precision(member->text, 40), member->text.bytes);
     }
     return 0;

@@ -40,7 +40,7 @@ static int post_operation(struct process_request *request)
         return request->error.code;
     }
     if (client->process.leaving || client->operation_count >= SERVICE_OPERATIONS_MAX) {
-        return process_fail(request, HTTP_UNAVAILABLE, "too many operations are under way already");
+        return process_fail(request, HTTP_UNAVAILABLE, "too many operations are in progress");
     }
     client->operation_count++;
     client_send(&call);
@@ -54,7 +54,8 @@ static int post_notification(struct process_request *request)
     struct client_process *client = request->owner;
 
     if (request->body.length > SERVICE_NOTIFICATION_MAX) {
-        return process_fail(request, HTTP_CONTENT_TOO_LARGE, "a notification is at most 4096 bytes long");
+        return process_fail(request, HTTP_CONTENT_TOO_LARGE,
+                            "a notification must be at most 4096 bytes long");
     }
     client_history_add(&client->notifications, request->body);
     return process_reply_fixed(request->exchange, "{}\n");
@@ -227,7 +228,7 @@ static int run_service(struct client_process *client, const char *targets)
         process_refuse_start(&client->process, &error);
     }
     process_make_ready(&client->process);
-    log_say(&client->process.log, LOG_INFO, "ready", "the page is at port %u",
+    log_say(&client->process.log, LOG_INFO, "ready", "the page is on port %u",
             (unsigned)client->page_server.tcp.port);
     process_run(&client->process);
     return 0;

@@ -8,7 +8,7 @@
 
 static const char *const help =
     N_("SET <key> <value>   write a value\n"
-       "GET <key>           read what was written last (null: never written)\n"
+       "GET <key>           read the latest value (null if there is none)\n"
        "PRINT               read all values\n"
        "HELP                this text\n"
        "EXIT                leave (also QUIT)\n"
@@ -37,14 +37,15 @@ static void on_refused(struct command_prompt *commands, const char *sentence)
 /* A proposer refuses a request with one of these causes (proposer_refusals.c). If one pattern is a prefix of
  * another, the longer one comes first. */
 static const char *const causes[] = {
-    N_("no answer from %s, and a new cluster begins when all its acceptors have answered"),
+    N_("no answer from %s; a new cluster starts only after all its acceptors have answered"),
     N_("no answer from %s within %s ms"),
     N_("no answer from %s"),
     N_("the disk of %s is full"),
-    N_("other acceptors have a history, and the disk of %s is new: see paxos members"),
-    N_("%s decides with the disks %s, and ACCEPTORS names %s: see paxos members"),
-    N_("the queue is full: the command was not proposed, ask again"),
+    N_("other acceptors have data, but the disk of %s is new: see paxos members"),
+    N_("%s has the member list %s, but ACCEPTORS names %s: see paxos members, or delete all members' data"),
+    N_("the queue is full: the command was not proposed; try again"),
     N_("another proposer leads: see Location"),
+    N_("the store is too large for PRINT, which shows at most %s MiB: read single keys with GET"),
     NULL,
 };
 
@@ -85,13 +86,16 @@ static bool write_readable(struct client_process *client, const struct cluster_a
         return false;
     }
     if (json_object_read(&client->object, answer->body, NULL) != 0) {
-        buffer_add_format(&client->output, _("error: %s"), _("the proposer's answer is not understood"));
+        buffer_add_format(&client->output, _("error: %s"), _("the proposer's answer is invalid"));
         return false;
     }
     const struct json_member *error = json_object_get(&client->object, "error");
     const struct json_member *value = json_object_get(&client->object, "value");
     const struct json_member *snapshot = json_object_get(&client->object, "snapshot");
-    if (answer->status >= 300) {
+    if (error != NULL && sentence_is_one_of(causes, error->text) && !text_has_control(error->text)) {
+        buffer_add_format(&client->output, _("error %d: "), answer->status);
+        sentence_translate(causes, error->text, &client->output);
+    } else if (answer->status >= 300) {
         buffer_add_format(&client->output, _("error %d: "), answer->status);
         json_write_string(&client->output, error != NULL ? error->text : answer->body);
     } else if (value != NULL) {

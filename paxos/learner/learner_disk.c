@@ -243,7 +243,7 @@ static int take_sessions(void *owner, sqlite3_stmt *row, struct error *error)
         memcpy(&session, bytes + i * sizeof session, sizeof session);
         if (number != sessions->noted + 1 ||
             !sessions_note(sessions, le64toh(session.client), le64toh(session.timestamp))) {
-            return refuse_damaged(N_("a remembered command is missing, or there twice"), error);
+            return refuse_damaged(N_("the list of recent commands has a gap or a duplicate"), error);
         }
     }
     return 0;
@@ -270,7 +270,7 @@ int learner_disk_read(struct learner_disk *disk, struct snapshot *snapshot, stru
         return error->code;
     }
     if (snapshot->sessions.noted != disk->noted) {
-        return refuse_damaged(N_("remembered commands are missing"), error);
+        return refuse_damaged(N_("the list of recent commands is incomplete"), error);
     }
     return 0;
 }

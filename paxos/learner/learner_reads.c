@@ -198,7 +198,7 @@ int learner_post_read(struct process_request *request)
         return error->code;
     }
     if (learner->reads.count >= WAITING_MAX || learner->reads.bytes + request->body.length > WAITING_BYTES) {
-        return process_fail(request, HTTP_UNAVAILABLE, "too many reads wait here already");
+        return process_fail(request, HTTP_UNAVAILABLE, "too many reads are already waiting");
     }
     struct learner_read *read = memory_new(sizeof *read);
     uint64_t deadline_ms = clock_monotonic_ms() + TIMEOUTS * (uint64_t)learner->process.timeout_ms;

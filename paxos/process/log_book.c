@@ -69,8 +69,7 @@ int log_book_open(struct log_book *book, const char *path, struct error *error)
     snprintf(book->path, sizeof book->path, "%s", path);
     load_tail(book);
     if (log_sink_open(&book->sink, book->path, LOG_BOOK_BYTES, NULL) != 0) {
-        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be opened (DATA_DIR says where it is)",
-                               book->path);
+        return error_set_errno(error, ERROR_FILE, errno, "cannot open %s (check DATA_DIR)", book->path);
     }
     book->open = true;
     return 0;

@@ -28,7 +28,7 @@ static uint64_t read_number(struct text text, const char *name, uint64_t low, ui
 
     if (error->code == ERROR_NONE && !text_to_int(text, (int64_t)low, (int64_t)high, &value)) {
         error_set(error, ERROR_FIELD_VALUE,
-                  "%s is \"%.*s\": a whole number from %" PRIu64 " to %" PRIu64 " is allowed", name,
+                  "%s is \"%.*s\": it must be a whole number from %" PRIu64 " to %" PRIu64, name,
                   text_precision(text, 60), text.bytes, low, high);
     }
     return (uint64_t)value;
@@ -251,7 +251,7 @@ static const char *guess_mistake(struct text body)
         return "the body is empty";
     }
     if (body.bytes[0] == '\'' || (body.bytes[0] == '{' && !text_contains(body, text_of("\"")))) {
-        return "JSON needs double quotes, and a shell of Windows removes them: save the body in a file, and "
+        return "JSON needs double quotes, and Windows shells remove them: save the body in a file, and "
                "send "
                "it with curl.exe -d '@FILE'";
     }
@@ -369,7 +369,7 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
                   "this member is waiting for a majority of the acceptors to confirm its cluster id");
     } else if (request.route == NULL && allowed->length > 0) {
         http_add_header(exchange, "Allow", buffer_text(allowed));
-        fail_with_example(&request, HTTP_METHOD_NOT_ALLOWED, "this path does not take that method");
+        fail_with_example(&request, HTTP_METHOD_NOT_ALLOWED, "this path does not support that method");
     } else if (request.route == NULL) {
         fail_with_example(&request, HTTP_NOT_FOUND, "there is no such path here");
     } else if (handle_request(&request, id) != 0) {

@@ -8,7 +8,7 @@ static int read_query(struct process_request *request, const char *name, const c
 
     *is_set = value.bytes != NULL;
     if (*is_set && !text_is(value, allowed)) {
-        return error_set(&request->error, ERROR_FIELD_VALUE, "%s is \"%.*s\", it must be %s or not be there",
+        return error_set(&request->error, ERROR_FIELD_VALUE, "%s is \"%.*s\": it must be %s, or be omitted",
                          name, text_precision(value, 40), value.bytes, allowed);
     }
     return 0;

@@ -35,7 +35,7 @@ static int read_settings(const struct json_object *object, struct debug_settings
         struct text name = object->members[i].name;
         if (!text_is_one_of(name, "logLevel heartbeatMs timeoutMs faults")) {
             return error_set(error, ERROR_FIELD_VALUE,
-                             "\"%.*s\" cannot be set here: logLevel, heartbeatMs, timeoutMs and faults can",
+                             "\"%.*s\" cannot be set here: use logLevel, heartbeatMs, timeoutMs or faults",
                              (int)text_cut(name, 40).length, name.bytes);
         }
     }
@@ -59,7 +59,7 @@ static int read_settings(const struct json_object *object, struct debug_settings
         return 0;
     }
     if (faults->kind != JSON_OBJECT) {
-        return error_set(error, ERROR_FIELD_TYPE, "faults must be an object with the names of NET_…");
+        return error_set(error, ERROR_FIELD_TYPE, "faults must be an object whose keys are NET_… settings");
     }
     return fault_settings_read_json(&settings->faults, faults->text, error);
 }

@@ -157,7 +157,7 @@ static bool ask_one(struct proposer_process *proposer, struct read_batch *batch,
 /* Asks slow learners last. While the acceptors' disks are full, no other learner could answer either. */
 static void ask(struct proposer_process *proposer, struct read_batch *batch)
 {
-    static const char no_learner[] = "no learner answers: ask again";
+    static const char no_learner[] = "no learner answers: try again";
 
     if (batch->pending != 0 && obstacle_is_full(proposer)) {
         end_batch(proposer, batch, no_learner);
@@ -346,7 +346,7 @@ void client_reads_refuse(struct proposer_process *proposer, uint64_t token)
     struct client_read *read = find_read(proposer, token);
 
     if (read != NULL) {
-        client_read_fail(proposer, read, "this proposer no longer leads: ask again");
+        client_read_fail(proposer, read, "this proposer no longer leads: try again");
         client_read_free(&proposer->reads.unconfirmed, read);
     }
 }
@@ -364,7 +364,7 @@ void client_reads_tick(struct proposer_process *proposer)
 
     for (struct client_read *read = proposer->reads.unconfirmed;
          read != NULL && now_ms - read->since_ms >= CLIENT_WAIT_MS; read = read->next) {
-        client_read_fail(proposer, read, "no majority confirms that this proposer leads: ask again");
+        client_read_fail(proposer, read, "no majority confirms that this proposer leads: try again");
     }
 }
 

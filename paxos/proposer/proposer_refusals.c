@@ -38,9 +38,11 @@ static void explain_other_members(struct proposer_process *proposer, struct erro
     if (other != NULL) {
         write_list(&ours, identities, proposer->rule.options.acceptors);
         write_list(&theirs, other->members.identities, other->members.count);
-        error_set(error, ERROR_CONFIG,
-                  "acceptor-%" PRIu32 " decides with the disks %s, and ACCEPTORS names %s: see paxos members",
-                  other->from, buffer_string(&theirs), buffer_string(&ours));
+        error_set(
+            error, ERROR_CONFIG,
+            "acceptor-%" PRIu32
+            " has the member list %s, but ACCEPTORS names %s: see paxos members, or delete all members' data",
+            other->from, buffer_string(&theirs), buffer_string(&ours));
     }
     buffer_free(&ours);
     buffer_free(&theirs);
@@ -68,10 +70,11 @@ static void explain_acceptors(struct proposer_process *proposer, struct error *e
     }
     if (proposer->rule.obstacle == OBSTACLE_EMPTY) {
         error_set(error, ERROR_CONFIG,
-                  "other acceptors have a history, and the disk of %s is new: see paxos members", names);
+                  "other acceptors have data, but the disk of %s is new: see paxos members", names);
     } else if (length > 0 && !has_list && answers >= members_majority(proposer->rule.options.acceptors)) {
         error_set(error, ERROR_NETWORK,
-                  "no answer from %s, and a new cluster begins when all its acceptors have answered", names);
+                  "no answer from %s; a new cluster starts only after all its acceptors have answered",
+                  names);
     } else if (length > 0) {
         error_set(error, ERROR_NETWORK, "no answer from %s", names);
     }
@@ -119,8 +122,8 @@ static void explain_obstacle(struct proposer_process *proposer, struct error *er
         explain_other_members(proposer, error);
     } else if (proposer->rule.obstacle == OBSTACLE_LOST) {
         error_set(error, ERROR_CONFIG,
-                  "nothing is on the disks of the acceptors, and proposers or learners know of decisions: "
-                  "bring those disks back, or remove the data of all of them, too, to begin anew");
+                  "the acceptors have no data, but other members know of decisions: restore the acceptors' "
+                  "folders, or delete all members' data");
     } else if (proposer->rule.obstacle == OBSTACLE_SILENT || proposer->rule.obstacle == OBSTACLE_EMPTY) {
         explain_acceptors(proposer, error);
     }
@@ -152,8 +155,7 @@ static void explain_stranger(struct proposer_process *proposer, struct error *er
             !membership_has(&proposer->rule.members, i, proposer->rule.answers[i]->identity)) {
             error_set(error, ERROR_CONFIG,
                       "acceptor-%" PRIu32
-                      " is not counted: its disk is not the one that the others decide with, "
-                      "see paxos members",
+                      " is not counted: its disk is not in the member list; see paxos members",
                       i);
             return;
         }
@@ -216,10 +218,10 @@ void refusal_send(struct proposer_process *proposer, struct http_exchange *excha
     if (obstacle_is_stranded(proposer)) {
         obstacle_fail(proposer, exchange, HTTP_UNAVAILABLE, "the command was not proposed");
     } else if (proposer->rule.phase == PROPOSER_LEADS) {
-        http_fail(exchange, HTTP_UNAVAILABLE, "the queue is full: the command was not proposed, ask again");
+        http_fail(exchange, HTTP_UNAVAILABLE, "the queue is full: the command was not proposed; try again");
     } else {
         obstacle_fail(proposer, exchange, HTTP_UNAVAILABLE,
-                      "no leader is known: the command was not proposed, ask again");
+                      "no leader is known: the command was not proposed; try again");
     }
     proposer->stats.refused++;
 }

@@ -192,8 +192,8 @@ static int read_round(struct proposer_process *proposer, struct error *error)
     }
     if (proposer->disk.checkpoint.number > 0) {
         return error_set(error, ERROR_FILE,
-                         "%s is gone, and checkpoints say that there was one: a proposer that does not know "
-                         "which rounds it used must not use any",
+                         "%s is missing although checkpoints exist, so this proposer might reuse a round: "
+                         "restore the file, or delete its folder",
                          proposer->disk.state_path);
     }
     return proposer_state_save(proposer, 0, error); /* so that a loss of the file can be detected */

@@ -25,11 +25,11 @@ int client_operation_read(struct client_operation *operation, const struct json_
         return error_set(error, ERROR_FIELD_MISSING, "the field operation is missing");
     }
     if (name->kind != JSON_STRING) {
-        return error_set(error, ERROR_FIELD_TYPE, "operation is of type %s: a string is allowed",
+        return error_set(error, ERROR_FIELD_TYPE, "operation must be a string, not %s",
                          json_kind_name(name->kind));
     }
     if (stale != NULL && stale->kind != JSON_BOOLEAN) {
-        return error_set(error, ERROR_FIELD_TYPE, "stale is of type %s: true and false are allowed",
+        return error_set(error, ERROR_FIELD_TYPE, "stale must be true or false, not %s",
                          json_kind_name(stale->kind));
     }
     buffer_clear(scratch);
@@ -118,7 +118,7 @@ bool client_answer_write(struct buffer *out, const struct cluster_answer *answer
     struct error invalid;
 
     if (error == NULL && json_object_read(object, answer->body, NULL) != 0) {
-        error_set(&invalid, ERROR_NOT_JSON, "the proposer's answer is not understood");
+        error_set(&invalid, ERROR_NOT_JSON, "the proposer's answer is invalid");
         error = &invalid;
     }
     buffer_add_char(out, '{');

@@ -54,7 +54,7 @@ int field_number(const struct json_object *object, const char *name, uint64_t lo
         return error->code;
     }
     if (!field_item_number(member->text, number) || *number < low || *number > high) {
-        return error_set(error, ERROR_FIELD_VALUE, "%s is %.*s: a whole number from %llu to %llu is allowed",
+        return error_set(error, ERROR_FIELD_VALUE, "%s is %.*s: it must be a whole number from %llu to %llu",
                          name, text_precision(member->text, 40), member->text.bytes, (unsigned long long)low,
                          (unsigned long long)high);
     }

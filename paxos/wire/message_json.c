@@ -62,7 +62,7 @@ static int require_fields(const struct found_fields *found, unsigned needed, str
     for (unsigned field = FIELD_NONE + 1; field < FIELD_COUNT; field++) {
         if ((needed & ~found->present & BIT(field)) != 0) {
             return error_set(error, ERROR_FIELD_MISSING,
-                             "%s is missing: a whole number from %" PRIu64 " to %" PRIu64 " is needed",
+                             "%s is missing: it must be a whole number from %" PRIu64 " to %" PRIu64,
                              fields[field].name, fields[field].low, fields[field].high);
         }
     }
@@ -77,7 +77,7 @@ static int refuse_type(struct json_scan *scan, const char *name, const char *wan
     if (!json_scan_skip(scan, &value)) {
         return 0; /* the syntax error is reported at the end */
     }
-    return error_set(error, ERROR_FIELD_TYPE, "%s is %.*s: %s is wanted", name,
+    return error_set(error, ERROR_FIELD_TYPE, "%s is %.*s: it must be %s", name,
                      text_precision(value, SHOWN_MAX), value.bytes, wanted);
 }
 
@@ -98,9 +98,8 @@ static int read_number(struct json_scan *scan, enum field field, struct found_fi
         return 0;
     }
     return error_set(error, ERROR_FIELD_VALUE,
-                     "%s is %.*s: a whole number from %" PRIu64 " to %" PRIu64 " is allowed",
-                     fields[field].name, text_precision(shown, SHOWN_MAX), shown.bytes, fields[field].low,
-                     fields[field].high);
+                     "%s is %.*s: it must be a whole number from %" PRIu64 " to %" PRIu64, fields[field].name,
+                     text_precision(shown, SHOWN_MAX), shown.bytes, fields[field].low, fields[field].high);
 }
 
 /* Reads the member `name`, or skips it if it is unknown. */
@@ -161,7 +160,7 @@ static int read_command(struct json_scan *scan, const char *name, struct command
         return 0;
     }
     if (text.length > PAXOS_COMMAND_MAX) {
-        return error_set(error, ERROR_FIELD_VALUE, "%s holds a command of %zu bytes: %d are allowed", name,
+        return error_set(error, ERROR_FIELD_VALUE, "%s holds a command of %zu bytes; the limit is %d", name,
                          text.length, PAXOS_COMMAND_MAX);
     }
     if (command_json_identify(text, command)) {
@@ -182,7 +181,7 @@ static int scan_value(struct json_scan *scan, const char *name, struct value **v
         return 0;
     }
     if (json_scan_peek(scan) != '[') {
-        return error_set(error, ERROR_FIELD_TYPE, "%s is neither null nor an array of commands", name);
+        return error_set(error, ERROR_FIELD_TYPE, "%s must be null or an array of commands", name);
     }
     batch.count = 0;
     json_scan_enter(scan, '[');
@@ -190,7 +189,7 @@ static int scan_value(struct json_scan *scan, const char *name, struct value **v
         code = read_command(scan, name, &batch, error);
     }
     if (code == 0 && batch.count == 0 && scan->wrong == NULL) {
-        code = error_set(error, ERROR_FIELD_VALUE, "%s is empty: null stands for no command", name);
+        code = error_set(error, ERROR_FIELD_VALUE, "%s is empty: use null for a no-op", name);
     }
     if (code == 0 && scan->wrong == NULL) {
         *value = value_create(batch.commands, batch.count);
@@ -289,10 +288,10 @@ static int add_proposal(struct message_reader *reader, const struct found_fields
     }
     if (!found->has_value) {
         return error_set(reader->error, ERROR_FIELD_MISSING,
-                         "value is missing: null or an array of commands");
+                         "value is missing: it must be null or an array of commands");
     }
     if (found->of[FIELD_INSTANCE] == 0) {
-        return error_set(reader->error, ERROR_FIELD_VALUE, "instanceId is 0: instances count from 1");
+        return error_set(reader->error, ERROR_FIELD_VALUE, "instanceId is 0: instances begin at 1");
     }
     if (reader->message->count == PAXOS_HELD_MAX) {
         return error_set(reader->error, ERROR_FIELD_VALUE, "more than %d instances", PAXOS_HELD_MAX);
@@ -453,7 +452,7 @@ static int finish(struct message_reader *reader)
         code = add_proposal(reader, &reader->found, 0); /* a short Accept has one "value" instead of a list */
     } else if (lacks_list) {
         code =
-            error_set(reader->error, ERROR_FIELD_MISSING, "%s is missing: an array is needed", shape->list);
+            error_set(reader->error, ERROR_FIELD_MISSING, "%s is missing: it must be an array", shape->list);
     }
     fill_message(reader);
     /* The proposals of an Accept, and of the answer to it, have the ballot of the message. */

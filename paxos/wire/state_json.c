@@ -303,8 +303,7 @@ static int each_read(const struct resources *resources, const struct json_object
         code = read_item(text, item, &name, error);
         if (code == 0 && out != NULL) {
             if (out->length > READS_BYTES) {
-                return error_set(error, ERROR_TOO_LONG,
-                                 "the values that are asked for are too long for one answer");
+                return error_set(error, ERROR_TOO_LONG, "the requested values are too large for one answer");
             }
             if (name.bytes == NULL && !snapshot_fits(resources)) {
                 return error_set(
@@ -424,13 +423,14 @@ static int take_sessions(struct snapshot *snapshot, const struct json_object *pa
         sessions_forget(&snapshot->sessions, from - 1);
     }
     if (from != snapshot->sessions.noted + 1) {
-        return error_set(error, ERROR_FIELD_VALUE, "remembered commands are missing");
+        return error_set(error, ERROR_FIELD_VALUE, "the list of recent commands is incomplete");
     }
     while (field_next(&items, &client)) {
         if (!field_next(&items, &timestamp) || !field_item_number(client, &session.client) ||
             !field_item_number(timestamp, &session.timestamp) ||
             !sessions_note(&snapshot->sessions, session.client, session.timestamp)) {
-            return error_set(error, ERROR_FIELD_VALUE, "a remembered command is missing, or there twice");
+            return error_set(error, ERROR_FIELD_VALUE,
+                             "the list of recent commands has a gap or a duplicate");
         }
     }
     return 0;
@@ -471,7 +471,7 @@ static int take_numbers(struct snapshot *snapshot, const struct json_object *pag
     bool fits = noted == snapshot->sessions.noted && state->writes <= state->commands &&
                 resources_version(&state->resources) == state->writes;
     if (snapshot->instance < before || (snapshot->whole && !fits)) {
-        return error_set_because(error, ERROR_FIELD_VALUE, N_("its numbers do not fit together"),
+        return error_set_because(error, ERROR_FIELD_VALUE, N_("its counters are inconsistent"),
                                  "the snapshot of another learner");
     }
     return 0;

@@ -166,7 +166,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
         return NULL;
     }
     if (code != HPE_OK) {
-        return "its reply is not HTTP, or longer than allowed";
+        return "its reply is not HTTP, or is too long";
     }
     if (connection->call != NULL && connection->call->body.length > 0) {
         await_next_part(connection->call);

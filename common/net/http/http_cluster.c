@@ -77,14 +77,16 @@ static void give_up(struct cluster_ask *ask)
     struct error error;
 
     if (ask->cluster->closing && ask->maybe_done) {
-        error_set(&error, ERROR_NETWORK, "the client is leaving: it may or may not have been done");
+        error_set(&error, ERROR_NETWORK,
+                  "the client is shutting down: the command may or may not have been executed");
     } else if (ask->cluster->closing) {
-        error_set(&error, ERROR_NETWORK, "the client is leaving: it was not done");
+        error_set(&error, ERROR_NETWORK, "the client is shutting down: the command was not executed");
     } else if (ask->maybe_done) {
-        error_set(&error, ERROR_NETWORK, "no proposer answered within %g s: it may or may not have been done",
-                  seconds);
+        error_set(&error, ERROR_NETWORK,
+                  "no proposer answered within %g s: the command may or may not have been executed", seconds);
     } else {
-        error_set(&error, ERROR_NETWORK, "no proposer took it within %g s: it was not done", seconds);
+        error_set(&error, ERROR_NETWORK, "no proposer accepted the command within %g s: it was not executed",
+                  seconds);
     }
     if (ask->last_failure.code != ERROR_NONE) {
         error_because_of(&error, &ask->last_failure);

@@ -282,7 +282,7 @@ static int on_url(llhttp_t *parser, const char *bytes, size_t length)
     struct http_connection *connection = parser_connection(parser);
 
     if (connection->parsing->target.length + length > TARGET_MAX) {
-        return refuse(connection, HTTP_URI_TOO_LONG, "the address of the request is longer than 4096 bytes");
+        return refuse(connection, HTTP_URI_TOO_LONG, "the request's URL is longer than 4096 bytes");
     }
     return store_bytes(connection, &connection->parsing->target, bytes, length);
 }
@@ -309,7 +309,7 @@ static int on_headers_complete(llhttp_t *parser)
         return refuse(connection, HTTP_BAD_REQUEST, "only HTTP/1.1 and HTTP/1.0 are supported");
     }
     if (parser->http_minor != 0 && http_header_get(headers, "host").bytes == NULL) {
-        return refuse(connection, HTTP_BAD_REQUEST, "the header Host is missing");
+        return refuse(connection, HTTP_BAD_REQUEST, "the Host header is missing");
     }
     if (!is_chunked && parser->content_length > HTTP_BODY_MAX) {
         return refuse(connection, HTTP_CONTENT_TOO_LARGE, "the body is longer than 1 MiB");
@@ -380,7 +380,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
         code = llhttp_execute(parser, rest, (size_t)(bytes + length - rest));
     }
     if (code != HPE_OK && !connection->last && !tcp->closing) {
-        refuse(connection, HTTP_BAD_REQUEST, "this is not a request of HTTP/1.1");
+        refuse(connection, HTTP_BAD_REQUEST, "this is not an HTTP/1.1 request");
     }
     pause_if_full(tcp);
     return NULL;

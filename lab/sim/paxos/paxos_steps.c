@@ -164,7 +164,7 @@ static void cut_network(const struct paxos_member *member, uint64_t draw)
     if (kind == HEAL) {
         RECORD(RECORD_DETAIL, _("the network heals"));
     } else {
-        RECORD(RECORD_DETAIL, _("part of the network is cut until step %u"), until);
+        RECORD(RECORD_DETAIL, _("the network is partitioned until step %u"), until);
     }
 }
 

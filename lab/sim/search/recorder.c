@@ -74,7 +74,7 @@ static void on_failed_invariant(const char *file, int line, const char *conditio
     if (recorder.failed_invariant[0] != '\0') {
         return;
     }
-    snprintf(recorder.failed_invariant, sizeof recorder.failed_invariant, _("%s:%d: an invariant fails: %s"),
+    snprintf(recorder.failed_invariant, sizeof recorder.failed_invariant, _("%s:%d: invariant violated: %s"),
              basename(file), line, condition);
     RECORD(RECORD_DETAIL, "%s", recorder.failed_invariant);
     if (recorder.invariants_end_run) {

@@ -296,7 +296,7 @@ static void save_smallest(unsigned property)
     reorder(result, property);
     if (!violates(&result->smallest, property, true)) {
         snprintf(recorder.finding, sizeof recorder.finding, "%s",
-                 _("This run has failed once, and not again. The program does not do the same twice"));
+                 _("This run failed once, but passed when repeated. The program is not deterministic"));
     }
     memcpy(result->finding, recorder.finding, sizeof recorder.finding);
     recorder_add_story(&text, search->limits->story_lines);

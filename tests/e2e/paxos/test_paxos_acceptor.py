@@ -349,7 +349,7 @@ def test_a_file_belongs_to_one_acceptor():
         path = os.path.join(member.folder, "acceptor.db")
         os.rename(path, path + ".away")
         member.start()
-        assert member.process.wait(LIMIT) == 1 and "is empty or gone" in member.screen(), member.screen()
+        assert member.process.wait(LIMIT) == 1 and "is missing or empty" in member.screen(), member.screen()
 
         os.rename(path + ".away", path)
         other = run_acceptor(same_folder | {"NODE_ID": "2"})

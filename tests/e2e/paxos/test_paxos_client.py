@@ -211,7 +211,7 @@ def test_the_refusal_of_a_proposer_is_shown():
         status, replies, _ = prompt(["SET a 1"] * 6, proposer.address)
         assert status == 1 and len(replies) == 6, replies
         assert [reply["error"] for reply in replies[:2]] == ["no", "too long"], replies
-        assert all("not understood" in reply["error"] for reply in replies[2:4]), replies
+        assert all("answer is invalid" in reply["error"] for reply in replies[2:4]), replies
         assert replies[5]["status"] == "decided", replies
 
 
@@ -324,7 +324,7 @@ def test_the_prompt_on_a_terminal_has_editing_and_history():
             terminal.type(b"nonsense\n")
             terminal.read(b"type HELP")
             terminal.type(b"help\n")
-            terminal.read(b"read what was written last")
+            terminal.read(b"read the latest value")
             terminal.type(b"exit\n")
             assert terminal.wait() == 0
 
@@ -440,23 +440,23 @@ def test_invalid_and_circular_redirects_end():
     with FakeProposer((200, {})) as one:
         one.acts = [(307, {}, {"Location": f"http://{one.address}/propose"})]
         status, reply = prompt_until_error(one.address, "1", NO_CONNECTION, NO_ANSWER)
-        assert status == 1 and "it was not done" in reply["error"] and reply["tries"] < 200, reply
+        assert status == 1 and "it was not executed" in reply["error"] and reply["tries"] < 200, reply
 
 
 def test_an_error_says_whether_the_command_may_have_been_executed():
     status, (reply,), _ = prompt(["SET x 1"], f"{dead_address()},{dead_address()}", "--timeout", "0.5")
-    assert status == 1 and "it was not done: " in reply["error"], reply
+    assert status == 1 and "it was not executed: " in reply["error"], reply
     # The second error occurs if the machine stalls.
     assert "refused" in reply["error"] or "no connection" in reply["error"], reply
 
     with FakeProposer((503, {"error": "no leader is known"})) as proposer:
         status, reply = prompt_until_error(proposer.address, "0.5", NO_CONNECTION, NO_ANSWER)
-        assert "it was not done" in reply["error"] and "no leader is known" in reply["error"], reply
+        assert "it was not executed" in reply["error"] and "no leader is known" in reply["error"], reply
 
     for act in ("wait", "hang up", (504, {"error": "unknown"}), (500, {})):
         with FakeProposer(act) as proposer:
             status, reply = prompt_until_error(proposer.address, "0.5", NO_CONNECTION)
-            assert status == 1 and "may or may not have been done" in reply["error"], (act, reply)
+            assert status == 1 and "may or may not have been executed" in reply["error"], (act, reply)
 
 
 def test_a_proposer_that_dies_with_a_command_may_have_done_it():
@@ -465,7 +465,7 @@ def test_a_proposer_that_dies_with_a_command_may_have_done_it():
         status, replies, _ = prompt(["SET x 1", "SET x 2"], proposer.address, "--timeout", "6")
         assert status == 1 and replies[0]["status"] == "decided", (replies, proposer.bodies)
         assert len(proposer.commands()) == 2, (replies, proposer.bodies)
-        assert "may or may not have been done" in replies[1]["error"], replies
+        assert "may or may not have been executed" in replies[1]["error"], replies
 
 
 def test_the_client_reports_errors_in_portuguese():
@@ -742,7 +742,7 @@ def test_a_stopping_service_answers_its_waiting_requests():
             thread.join(LIMIT)
         assert len(answers) == 5, answers
         for status, reply, _ in answers:
-            assert status == 503 and "was not done" in reply["error"], answers
+            assert status == 503 and "was not executed" in reply["error"], answers
 
 
 def test_the_service_has_a_prompt_too():

@@ -73,7 +73,7 @@ def test_a_proposer_with_a_partial_list_of_acceptors_decides_nothing():
 
         cluster.write("x", 3)
         wait_until(
-            lambda: "and ACCEPTORS holds 1" in cluster.learners[0].screen(),
+            lambda: "but ACCEPTORS lists 1" in cluster.learners[0].screen(),
             "a learner to report other members",
         )
         assert cluster.learners[0].get("/resource/x?stale=true")[1]["data"] == 1

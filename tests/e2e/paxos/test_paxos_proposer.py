@@ -99,7 +99,7 @@ def test_a_damaged_state_is_refused_and_left_alone():
         member.stop()
         os.unlink(os.path.join(member.folder, "proposer_1_state.json"))
         member.start()
-        assert member.process.wait(LIMIT) == 1 and "is gone" in member.screen(), member.screen()
+        assert member.process.wait(LIMIT) == 1 and "is missing although" in member.screen(), member.screen()
 
 
 def test_a_proposer_that_cannot_write_does_not_lead():
@@ -116,7 +116,7 @@ def test_a_proposer_that_cannot_write_does_not_lead():
         os.mkdir(obstacle)
         cluster.start(member)
         wait_until(
-            lambda: any("no attempt to lead" in event.get("message", "") for event in member.events()),
+            lambda: any("cannot lead" in event.get("message", "") for event in member.events()),
             "the proposer's log line",
         )
 
@@ -133,7 +133,7 @@ def test_invalid_settings_are_refused():
             ({"NODE_ID": "3"}, "NODE_ID is 3"),
             ({"NODE_ID": "x"}, "NODE_ID"),
             ({"ACCEPTORS": ""}, "ACCEPTORS"),
-            ({"ACCEPTORS": "127.0.0.1:1,127.0.0.1:2,127.0.0.1:1"}, "twice, in places 1 and 3"),
+            ({"ACCEPTORS": "127.0.0.1:1,127.0.0.1:2,127.0.0.1:1"}, "twice, at positions 1 and 3"),
             ({"LEARNERS": "localhost:1,127.0.0.1:1"}, "LEARNERS has 127.0.0.1:1 twice"),
             ({"PROPOSERS": "a:b:c"}, "PROPOSERS"),
             ({"TIMEOUT_MS": "60"}, "TIMEOUT_MS"),
@@ -150,7 +150,7 @@ def test_acceptors_in_the_wrong_order_are_noticed():
         member = cluster.proposers[0]
         member.start(ACCEPTORS=",".join(acceptor.address for acceptor in reversed(cluster.acceptors)))
         events = wait_until(lambda: member.events("discard"), "the proposer's log line")
-        assert "ACCEPTORS says" in events[0]["message"], events[0]
+        assert "its position in ACCEPTORS" in events[0]["message"], events[0]
         assert member.wait_healthy().get("/leader-status")[0] == 404
 
 
@@ -298,8 +298,8 @@ def test_a_mistyped_request_gets_one_that_works():
             (proposer, "POST", "/propose/", b"{}", 404, "no such path"),
             (proposer, "GET", "/propose", None, 405, "method"),
             (proposer, "POST", "/propose", b"operation=SET&resource=x", 400, "is a form"),
-            (proposer, "POST", "/propose", b"{clientId:me,timestamp:1}", 400, "Windows removes them"),
-            (proposer, "POST", "/propose", b"'{clientId:me}'", 400, "Windows removes them"),
+            (proposer, "POST", "/propose", b"{clientId:me,timestamp:1}", 400, "Windows shells remove them"),
+            (proposer, "POST", "/propose", b"'{clientId:me}'", 400, "Windows shells remove them"),
             (proposer, "POST", "/propose", b'{"key":"x"}', 400, "operation"),
             (client, "POST", "/operation", b"", 400, "is empty"),
             (cluster.acceptors[0], "GET", "/", None, 404, "no such path"),

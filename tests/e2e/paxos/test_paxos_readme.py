@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -157,6 +158,43 @@ def test_every_line_is_answered_as_the_page_says():
         return True
 
     wait_until(all_known, "a session of which every outcome is known")
+
+
+def test_the_recipe_of_the_readme_ends_with_a_verdict():
+    section = pathlib.Path(ROOT, "paxos/README.md").read_text(encoding="utf-8").split("\n## ")[2]
+    with Cluster() as cluster:
+        cluster.held += hold_ports(1)
+        cluster.ports[8002] = cluster.held[-1].getsockname()[1]
+        section = re.sub(r"\b8\d0\d\b", lambda port: str(cluster.ports[int(port[0])]), section)
+        section = re.sub(r"build/(paxos|lab) ", lambda name: program(name[1]) + " ", section)
+        lists = dict(re.findall(r"^export (\w+)=(.*)", section, re.M))
+        shell = {"cwd": cluster.folder, "env": environment_without("NET_", "LOG_", "NODE_ID") | lists}
+        *members, client, compare = (
+            ["env", *line.split()] for line in re.findall(r"^(?:\w+=|/).*", section, re.M)
+        )
+
+        for line in members:
+            cluster.processes.append(
+                subprocess.Popen(
+                    line,
+                    stdin=subprocess.DEVNULL,
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                    **shell,
+                )
+            )
+        wait_until(lambda: any(cluster.answers(port, "/leader-status") for port in (8001, 8002)), "a leader")
+        subprocess.run(client, input=b"SET x 1\nGET x\nEXIT\n", capture_output=True, check=True, **shell)
+        wait_until(
+            lambda: all(cluster.answers(port, "/resource/x?stale=true") for port in (8201, 8202)),
+            "both learners",
+        )
+        for process in cluster.processes:
+            process.send_signal(signal.SIGINT)
+            process.wait(LIMIT)
+
+        done = subprocess.run(compare, capture_output=True, text=True, timeout=LIMIT, **shell)
+        assert done.returncode == 0 and "✓ total order" in done.stdout and "? " not in done.stdout, done
 
 
 def test_the_page_names_every_endpoint():

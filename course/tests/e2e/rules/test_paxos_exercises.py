@@ -107,7 +107,7 @@ def long_a_failed_invariant_does_not_end_the_search():
         assert "promises_kept" in violations(folder, "paxos-acceptor", rule)
         status, text = run(folder, "try", "paxos-acceptor", "--rule", rule, "--again", "promises_kept")
         assert status == 1, text
-        assert "an invariant fails: ballot_compare(acceptor->promised, promised)" in text, text
+        assert "invariant violated: ballot_compare(acceptor->promised, promised)" in text, text
 
 
 def long_rules_with_the_names_of_version_1_1_still_work():

@@ -117,10 +117,9 @@ static void a_result_has_the_answer_or_the_error_and_the_attempts(void **state)
                       "\"latencyUs\":77}"));
     check_result(&refused, ANSWER_WHOLE, false,
                  TEXT("{\"error\":\"no\",\"proposer\":\"p:1\",\"tries\":0,\"latencyUs\":0}"));
-    check_result(
-        &garbled, ANSWER_WHOLE, false,
-        TEXT("{\"error\":\"the proposer's answer is not understood\",\"proposer\":\"p:1\",\"tries\":0,"
-             "\"latencyUs\":0}"));
+    check_result(&garbled, ANSWER_WHOLE, false,
+                 TEXT("{\"error\":\"the proposer's answer is invalid\",\"proposer\":\"p:1\",\"tries\":0,"
+                      "\"latencyUs\":0}"));
     check_result(&failed, ANSWER_BRIEF, false,
                  TEXT("{\"error\":\"it was \\\"not\\\" done\",\"tries\":3,\"latencyUs\":0}"));
 }

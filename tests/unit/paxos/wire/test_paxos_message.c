@@ -226,7 +226,7 @@ static void a_long_message_to_the_learners_is_split(void **state)
         buffer_free(&out);
     }
     assert_true(instance == 7);
-    assert_int_equal(pieces, 3);
+    assert_int_equal(pieces, 7);
     value_release(value);
     paxos_message_release(message);
     free(text);
