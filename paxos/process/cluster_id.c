@@ -111,7 +111,7 @@ static void join(struct paxos_process *process, uint64_t id, uint64_t last)
     bool has_id = cluster->value != 0;
     struct error error;
 
-    if (has_id ? cluster->value != id : cluster->applied > last) {
+    if (has_id ? cluster->value != id : cluster->claim.applied > last) {
         exit_as_stranger(process);
     }
     if (!has_id && cluster_id_write(process->folder, process->role->name, id, &error) != 0) {
@@ -182,6 +182,9 @@ static void on_timer(uv_timer_t *timer)
     struct cluster_id *cluster = &process->cluster;
     bool is_late = clock_monotonic_ms() - process->started_ms >= WARN_AFTER_MS;
 
+    if (cluster->claim.members != NULL && cluster->claim.members->count == 0) {
+        return; /* an acceptor belongs to no cluster until it has a member list */
+    }
     for (unsigned i = 0; i < cluster->witness_count; i++) {
         struct cluster_witness *witness = &cluster->witnesses[i];
         if (!witness->is_asked) {
@@ -240,7 +243,7 @@ void cluster_id_check(struct paxos_process *process, struct cluster_claim claim)
     if (cluster->witness_count == 0) {
         return;
     }
-    cluster->applied = claim.applied;
+    cluster->claim = claim;
     cluster->is_asking = true;
     process->peers.is_quarantined = id != 0 && process->role->is_replica;
     uv_timer_init(&process->runtime.loop, &cluster->timer);

@@ -18,7 +18,7 @@ struct paxos_process;
 /* What a member has found on its disk. */
 struct cluster_claim {
     bool has_data;
-    const struct membership *members; /* an acceptor's list; NULL for other roles */
+    const struct membership *members; /* an acceptor's list, not copied; NULL for other roles */
     uint64_t applied;                 /* the last instance in a learner's checkpoint or a store's backup */
 };
 
@@ -37,7 +37,7 @@ struct cluster_id {
 
     /* Private. */
 
-    uint64_t applied; /* from the claim */
+    struct cluster_claim claim;
     bool is_asking, has_warned;
     uv_timer_t timer;
     struct cluster_witness witnesses[PAXOS_MEMBERS_MAX];

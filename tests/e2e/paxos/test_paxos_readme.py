@@ -173,6 +173,7 @@ def test_the_recipe_of_the_readme_ends_with_a_verdict():
             ["env", *line.split()] for line in re.findall(r"^(?:\w+=|/).*", section, re.M)
         )
 
+        os.makedirs(os.path.join(cluster.folder, "build/by-hand"))
         for line in members:
             cluster.processes.append(
                 subprocess.Popen(
