@@ -92,7 +92,7 @@ static bool write_readable(struct client_process *client, const struct cluster_a
     const struct json_member *error = json_object_get(&client->object, "error");
     const struct json_member *value = json_object_get(&client->object, "value");
     const struct json_member *snapshot = json_object_get(&client->object, "snapshot");
-    if (error != NULL && sentence_is_one_of(causes, error->text) && !text_has_control(error->text)) {
+    if (answer->status == HTTP_CONTENT_TOO_LARGE && error != NULL && !text_has_control(error->text)) {
         buffer_add_format(&client->output, _("error %d: "), answer->status);
         sentence_translate(causes, error->text, &client->output);
     } else if (answer->status >= 300) {
