@@ -80,10 +80,10 @@ static void leave_out(struct history *history, struct text name, enum left_out_k
     *memory_add(history->left_out, history->left_out_count, history->left_out_capacity) =
         (struct left_out){names_number(&history->texts, name), kind};
     if (kind == LEFT_OUT_REPLICA) {
-        history_add_problem(
-            history, HISTORY_NONE, false,
-            "%.*s counts as a replica, but shows no delivery: it is stuck, or lines are missing",
-            (int)name.length, name.bytes);
+        history_add_problem(history, HISTORY_NONE, false,
+                            "%.*s counts as a replica, but shows no delivery: it is stuck, or lines are "
+                            "missing. If it is not a replica, log its \"role\"",
+                            (int)name.length, name.bytes);
     } else if (kind == LEFT_OUT_UNCLEAR) {
         history_add_problem(history, HISTORY_NONE, false,
                             history->about_commands
@@ -132,6 +132,18 @@ static enum left_out_kind kind_of_process(const struct history *history, const s
     return has_joined || !sends_unlike_replicas(history, process) ? LEFT_OUT_REPLICA : LEFT_OUT_UNCLEAR;
 }
 
+/* Returns true if a process without a role gives commands their numbers, or only forwards them. */
+static bool may_be_sequencer(const struct history *history, const struct process *process)
+{
+    for (size_t i = 0; process->role_name == NAMES_NONE && i < process->event_count; i++) {
+        const struct event *event = &history->events[process->events[i]];
+        if (event->kind == EVENT_SEND && (event->seq != LOG_RECORD_NO_NUMBER || process->send_count == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_deliveries(const struct history *history)
 {
     for (size_t p = 0; p < history->process_count; p++) {
@@ -157,8 +169,7 @@ void history_find_roles(struct history *history)
         if (kind != LEFT_OUT_REPLICA) {
             process->role = ROLE_AUXILIARY;
             leave_out(history, name, kind);
-        } else if (process->role_name == NAMES_NONE && process->part == NAMES_NONE &&
-                   sends_unlike_replicas(history, process)) {
+        } else if (may_be_sequencer(history, process)) {
             history_add_problem(history, HISTORY_NONE, false,
                                 "%.*s counts as a replica, but only sends: if it is a sequencer or a client, "
                                 "log that as \"role\" in its start line",

@@ -106,16 +106,23 @@ static bool can_stop_service(const struct history *history, size_t index)
     return event_begins_fault(intervention_at(history, index));
 }
 
-/* Returns the first fault from that time on that can stop the service, or the number of interventions. */
-static size_t find_fault_since(const struct history *history, int64_t from_us)
+/* Returns the first fault that can have stopped a service which still worked at `served_us`, or the number of
+ * interventions. A fault may take effect a moment after the lab's line about it. */
+static size_t find_first_fault(const struct history *history, int64_t served_us)
 {
-    size_t i = 0;
+    size_t first = history->intervention_count;
 
-    while (i < history->intervention_count &&
-           (intervention_at(history, i)->wall_us < from_us || !can_stop_service(history, i))) {
-        i++;
+    for (size_t i = history->intervention_count; i > 0; i--) {
+        const struct event *event = intervention_at(history, i - 1);
+        int64_t lag_us = event_begins_fault(event) ? HISTORY_TRANSIT_US : 0;
+        if (event->wall_us + lag_us < served_us) {
+            break;
+        }
+        if (can_stop_service(history, i - 1)) {
+            first = i - 1;
+        }
     }
-    return i;
+    return first;
 }
 
 struct outage judging_find_outage(const struct judging *judging)
@@ -126,8 +133,7 @@ struct outage judging_find_outage(const struct judging *judging)
         return (struct outage){0};
     }
     int64_t served_us = find_last_service_us(judging);
-    /* A fault may take effect a moment after the lab's line about it. */
-    struct outage outage = {.first = find_fault_since(history, served_us - HISTORY_TRANSIT_US)};
+    struct outage outage = {.first = find_first_fault(history, served_us)};
     if (outage.first == history->intervention_count) {
         return (struct outage){0};
     }

@@ -145,18 +145,6 @@ static void print_groups(struct page *page, enum brevity brevity)
 
 /* ---- the screen ---- */
 
-static void print_luck_briefly(const struct page *page)
-{
-    struct buffer sentence = {0};
-    struct buffer command = {0};
-
-    if (luck_explain(page->report, false, &sentence, &command)) {
-        fprintf(page->out, _("  Luck? Try: %s\n"), buffer_string(&command));
-    }
-    buffer_free(&sentence);
-    buffer_free(&command);
-}
-
 static void print_screen(struct page *page, struct layout layout)
 {
     enum brevity brevity = layout.brevity;
@@ -180,7 +168,7 @@ static void print_screen(struct page *page, struct layout layout)
     if (brevity < BRIEF_NOTES) {
         luck_print(page, page->report, false, "");
     } else {
-        print_luck_briefly(page);
+        luck_print_briefly(page, page->report);
     }
     fwrite(layout.footer.bytes, 1, layout.footer.length, page->out);
 }

@@ -10,6 +10,7 @@
 #define ORDER_ROWS_AFTER  4
 #define DIFFERENCES_SHOWN 12
 #define BRIEF_ROWS        3 /* of either table, on one screen */
+#define BRIEF_STEPS       6
 #define REPLICAS_SHOWN    5
 #define CELL_MAX          24 /* columns */
 #define CELL_MIN          8
@@ -191,7 +192,7 @@ static bool is_short_run(const struct report *report, size_t steps_max)
 }
 
 /* Returns false, and prints nothing, if the page is too narrow for whole steps. */
-static bool print_steps(const struct page *page)
+static bool print_steps(const struct page *page, size_t most)
 {
     const struct history *history = &page->report->history;
     struct table table;
@@ -205,6 +206,10 @@ static bool print_steps(const struct page *page)
             if (event_is_step(history, process->events[i])) {
                 column_add_step(column, history, process->events[i]);
             }
+        }
+        if (column->count - 1 > most) { /* the first cell has the replica's name */
+            column->count = most;
+            column_add(column, STYLE_FAINT, text_of("…"));
         }
         column_fit(column, 0, SIZE_MAX);
         if (column->width > room) {
@@ -224,7 +229,7 @@ void report_print_tables(struct page *page)
     if (page->report->judgement.difference_count > 0) {
         print_differences(page, DIFFERENCES_SHOWN);
     }
-    bool has_shown_all = is_short_run(page->report, STEPS_SHOWN) && print_steps(page);
+    bool has_shown_all = is_short_run(page->report, STEPS_SHOWN) && print_steps(page, COLUMN_ROWS_MAX);
     if (divergence > 0 && !has_shown_all) {
         print_orders(page, divergence, ORDER_ROWS_BEFORE, ORDER_ROWS_AFTER);
     }
@@ -236,7 +241,7 @@ void report_print_best_table(struct page *page, bool is_brief)
     bool has_differences = page->report->judgement.difference_count > 0;
     size_t divergence = find_divergence(page->report);
 
-    if (!is_brief && is_short && print_steps(page)) {
+    if (!is_brief && is_short && print_steps(page, COLUMN_ROWS_MAX)) {
         return;
     }
     /* In a long run, the first divergence has little to do with the final values. */
@@ -244,5 +249,7 @@ void report_print_best_table(struct page *page, bool is_brief)
         print_orders(page, divergence, 0, BRIEF_ROWS - 1);
     } else if (has_differences) {
         print_differences(page, BRIEF_ROWS);
+    } else if (is_short) {
+        print_steps(page, BRIEF_STEPS);
     }
 }

@@ -221,6 +221,8 @@ static void serve_and_kill(struct made_logs *made, const char *target)
 {
     made_start_all(made, "parte3");
     made_start(made, "sequencer", "parte3", "sequencer");
+    made_lab(made, "pause", "sequencer"); /* the service survives this fault */
+    made_lab(made, "resume", "sequencer");
     made_set_safely(made, &writes[0]);
     made_deliver_at_all(made, &writes[0]);
     made_lab(made, "kill", target);
@@ -233,7 +235,7 @@ static void expect_headline(struct made_logs *made, const char *expected)
     made_stop_all(made);
     outage_describe(&made->history, &made_judge(made)->clients.outage, &headline);
     assert_string_equal(buffer_string(&headline), expected);
-    assert_false(made->history.interventions[0].too_late);
+    assert_false(made->history.interventions[2].too_late);
     buffer_free(&headline);
     made_end(made);
 }

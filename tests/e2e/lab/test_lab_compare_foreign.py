@@ -197,7 +197,7 @@ def test_only_a_log_of_the_same_format_shows_that_another_is_truncated():
     for python in original("c", 1), original("c", 1)[1:]:
         found = judge_logs({"ours": ours, "c": [line.replace("[seq=1] ", "") for line in python]})
         assert (found["status"], found["nodes"], found["problems"]) == (0, 3, []), found
-    assert "b's log has no end" in judge_logs({"ours": ours[:-1]})["problems"][0]
+    assert "b's log has no stop event" in judge_logs({"ours": ours[:-1]})["problems"][0]
 
 
 def test_doubled_lines_suggest_two_handlers():

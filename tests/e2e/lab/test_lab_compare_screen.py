@@ -121,7 +121,7 @@ def test_a_rotated_log_says_that_its_beginning_is_gone():
 
 
 def test_unusable_logs_get_advice():
-    sequencer = "node0 start; node1 start; node0 send a1; node1 deliver a1; node0 stop; node1 stop"
+    sequencer = "node0 start; node1 start; node0 send a1 seq=1; node1 deliver a1; node0 stop; node1 stop"
     put = "a send a1; a deliver a1; b deliver a1"
     for text, advice in (
         ('{"time": "2026-01-01T10:00:00Z", "node": "a", "op": "apply"}\n', "--lines"),
