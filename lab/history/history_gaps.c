@@ -254,7 +254,11 @@ void history_check_beginning(struct history *history)
         return;
     }
     for (size_t p = 0; p < history->process_count; p++) {
-        history->processes[p].truncated = true;
+        struct process *process = &history->processes[p];
+        process->truncated = true;
+        if (process->role == ROLE_REPLICA && process->starts == 0 && process->delivery_count == 0) {
+            process->role = ROLE_AUXILIARY; /* no remaining line shows that it is a replica */
+        }
     }
     history->operations_unclear = true;
     history->problem_count = history->further_problems = 0; /* the cause replaces its many symptoms */

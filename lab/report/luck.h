@@ -15,7 +15,7 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
                   struct buffer *command);
 
 /* Prints `gap`, that sentence and that command, if there are any. */
-void luck_print(const struct page *page, const struct report *report, bool hides_paths, const char *gap);
+void luck_print(const struct page *page, const struct report *report, const char *gap);
 
 /* Prints only the command, for a full screen. */
 void luck_print_briefly(const struct page *page, const struct report *report);

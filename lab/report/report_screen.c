@@ -166,7 +166,7 @@ static void print_screen(struct page *page, struct layout layout)
     print_counterexample(page, brevity);
     fputc('\n', page->out);
     if (brevity < BRIEF_NOTES) {
-        luck_print(page, page->report, false, "");
+        luck_print(page, page->report, "");
     } else {
         luck_print_briefly(page, page->report);
     }

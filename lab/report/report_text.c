@@ -371,7 +371,7 @@ void report_text(const struct report *report, FILE *out, bool colour)
     fputc('\n', out);
     report_print_problems(&page, HISTORY_PROBLEMS_MAX);
     report_print_verdicts(&page);
-    luck_print(&page, report, false, "\n");
+    luck_print(&page, report, "\n");
     if (!is_terminal) {
         print_proofs(&page);
     }

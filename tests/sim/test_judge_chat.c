@@ -235,19 +235,25 @@ static void a_server_that_is_down_in_the_end_may_lack_writes(void **state)
     (void)state;
     struct made_logs made;
 
-    begin(&made);
-    made_lab(&made, "kill", "server3");
-    made_invoke(&made, "client1", &hello);
-    accept_write(&made, "server1", &hello);
-    made_deliver(&made, "server2", &hello);
-    reply(&made, "server1", &hello);
-    made_complete(&made, "client1", &hello, "ok", NULL);
-    made_wait_ms(&made, 1000);
-    made_line(&made, "server1", "stop", "%s", "");
-    made_line(&made, "server2", "stop", "%s", "");
-    made_expect(&made, GUARANTEE_KEPT, OUTCOME_HOLDS);
-    made_expect(&made, GUARANTEE_EQUAL, OUTCOME_HOLDS);
-    made_end(&made);
+    for (int is_killed = 0; is_killed < 2; is_killed++) {
+        begin(&made);
+        if (is_killed) {
+            made_lab(&made, "kill", "server3");
+        } else {
+            made_line(&made, "server3", "stop", "%s", "");
+        }
+        made_invoke(&made, "client1", &hello);
+        accept_write(&made, "server1", &hello);
+        made_deliver(&made, "server2", &hello);
+        reply(&made, "server1", &hello);
+        made_complete(&made, "client1", &hello, "ok", NULL);
+        made_wait_ms(&made, 1000);
+        made_line(&made, "server1", "stop", "%s", "");
+        made_line(&made, "server2", "stop", "%s", "");
+        made_expect(&made, GUARANTEE_KEPT, OUTCOME_HOLDS);
+        made_expect(&made, GUARANTEE_EQUAL, OUTCOME_HOLDS);
+        made_end(&made);
+    }
 }
 
 /* server3's log was copied first, while the chat was running. */
