@@ -267,7 +267,7 @@ def fields_of(code):
     """The names that an expression of chat_message_table.c stands for."""
     source = read("wire/chat_message_table.c")
     names = dict(re.findall(r'X\(([A-Z_]+), "(\w+)", FIELD_', read("wire/chat_message_table.h")))
-    for name, value in re.findall(r"#define (NOTE\w*) +\((.*)\)", source)[::-1]:
+    for name, value in re.findall(r"#define (\w+) +\((.*)\)", source)[::-1]:
         code = re.sub(rf"\b{name}\b", value, code)
     return {names[bit] for bit in re.findall(r"BIT\((\w+)\)", code)}
 
