@@ -49,7 +49,8 @@ def find_fault_in_replicas(room, machines):
         assert len(set(words)) == len(words), f"{name} has a write twice"
         if missing := owed - set(words) - machine.excused:
             return f"{name} lacks {len(missing)} acknowledged writes, such as {min(missing)}"
-        if foreign := [word for word in words if not word.startswith(room.group)]:
+        foreign = [word for word in words if not word.startswith(room.group)]
+        if foreign and not room.may_have_foreign_data:
             return f"{name} has writes of another group, such as {foreign[0]}"
 
     if room.system.name == "parte2":  # it does not repair a replica that has lost writes
@@ -69,7 +70,9 @@ def find_fault_in_reads(room, machines):
 
 
 def check(room, fault=None, victim=None):
-    """Checks all promises, except those that the pages waive for this fault of that machine."""
+    """Checks all promises, except those that the pages waive for this fault of that machine.
+
+    Returns the machines whose clients are served."""
     excuse = find_excuse(room.system, fault, victim) if fault else NO_EXCUSE
     room.stage = fault or f"after {room.stage}"
     if excuse.logged:
@@ -81,9 +84,11 @@ def check(room, fault=None, victim=None):
     for machine in room.machines:
         if excuse.forgets(machine, victim):
             machine.excused |= room.words_before_last_stop()
+    room.may_have_foreign_data |= excuse.takes_foreign_data
 
     wait_for_writes(served)
     with writers_paused(room):
         wait_until_none(lambda: find_fault_in_replicas(room, current) or find_fault_in_reads(room, served))
     room.checked = room.log_sizes()
     wait_for_writes(served)  # the next fault hits clients that are writing
+    return served

@@ -156,8 +156,9 @@ def long_a_machine_joins_with_the_data_of_another_group(room, machine):
         room.stop(machine)
         room.replace_data(machine, other.machines[machine.index])
     room.start(machine)
-    check(room, "foreign data", machine)
-    restart_without_data(room, machine)
+    served = check(room, "foreign data", machine)
+    if served:
+        restart_without_data(room, machine)  # as the member advises
 
 
 @for_each_machine(lambda system, index: index == 0, at_a_time=2)
