@@ -38,9 +38,9 @@ class Machine(contextlib.ExitStack):
         self.ip("link set lo up")
 
     def ip(self, *commands):
-        self.run("ip", "-batch", "-", input="\n".join(commands))
+        self.execute("ip", "-batch", "-", input="\n".join(commands))
 
-    def run(self, *command, input=None):
+    def execute(self, *command, input=None):
         """Runs a command to its end, and returns its output."""
         inside = ["nsenter", "-n", "-t", str(self.pid), *command]
         return subprocess.run(inside, input=input, text=True, check=True, stdout=subprocess.PIPE).stdout
@@ -89,7 +89,9 @@ class Laptop(Machine):
     def limit_rate(self, rate):
         """Slows down both directions of the link."""
         for machine, device in (self, "eth0"), (self.switch, self.port):
-            machine.run(*f"tc qdisc add dev {device} root tbf rate {rate} burst 256k latency 50ms".split())
+            machine.execute(
+                *f"tc qdisc add dev {device} root tbf rate {rate} burst 256k latency 50ms".split()
+            )
 
     @contextlib.contextmanager
     def offline(self):
@@ -112,13 +114,15 @@ class Laptop(Machine):
     @contextlib.contextmanager
     def behind_firewall(self):
         """Drops the packets for all listening ports. Connections that the machine opens still work."""
-        ports = ", ".join({"1", *re.findall(r":(\d+) ", self.run("ss", "-Hltn"))})  # nft needs one at least
+        ports = ", ".join(
+            {"1", *re.findall(r":(\d+) ", self.execute("ss", "-Hltn"))}
+        )  # nft needs one at least
         rule = f"type filter hook input priority 0; iifname eth0 tcp dport {{ {ports} }} drop;"
-        self.run("nft", f"table inet firewall {{ chain input {{ {rule} }}; }}")
+        self.execute("nft", f"table inet firewall {{ chain input {{ {rule} }}; }}")
         try:
             yield
         finally:
-            self.run("nft", "delete table inet firewall")
+            self.execute("nft", "delete table inet firewall")
 
     def _signal_processes(self, number):
         """Finds the processes by their namespace, because RabbitMQ is not a child of the test."""
@@ -137,7 +141,7 @@ def classroom(numbers=(10, 11)):
         switch.ip("link add lan type bridge mcast_snooping 0", "link set lan up")
         machines = [stack.enter_context(Laptop(switch, number)) for number in numbers]
         wait_until(
-            lambda: switch.run("ip", "-details", "link").count("state forwarding") == len(numbers),
+            lambda: switch.execute("ip", "-details", "link").count("state forwarding") == len(numbers),
             "the bridge",
         )
         yield machines
