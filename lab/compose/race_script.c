@@ -182,15 +182,20 @@ static void change_network(struct race *race, struct faults_file network)
 /* ---- the clients ---- */
 
 /* Each write has a client of its own. */
-static void send_write(struct race *race, enum race_write write, const char *target)
+static void open_writer(struct race *race, enum race_write write, const char *target)
 {
     const struct writer_options options = {.plan = race->plan,
                                            .number = write,
                                            .target = target,
                                            .answers = PATH_OF("%s/" RACE_ANSWERS, race->out)};
 
-    if (turn(race) &&
-        writer_open(&race->writers[write], &race->host.loop, &options, &race->host.error) == 0) {
+    writer_open(&race->writers[write], &race->host.loop, &options, &race->host.error);
+}
+
+/* Sends nothing after an interrupt or an error. */
+static void send_write(struct race *race, enum race_write write)
+{
+    if (turn(race)) {
         writer_send(&race->writers[write], race_key(write), race_value(write));
         race->tally.is_sent[write] = true;
     }
@@ -276,11 +281,13 @@ static void race_with_holds(struct race *race)
     bool has_leader = race->plan->first_takes_sets;
     struct faults_file holding = calm;
 
+    open_writer(race, WRITE_FIRST, has_leader ? race->targets[0] : tally->replicas[0].target);
+    open_writer(race, WRITE_SECOND, has_leader ? race->targets[0] : tally_last_replica(tally)->target);
     holding.hold = "all";
     change_network(race, holding);
-    send_write(race, WRITE_FIRST, has_leader ? race->targets[0] : tally->replicas[0].target);
+    send_write(race, WRITE_FIRST);
     bool is_held = await_held(race, WRITE_FIRST);
-    send_write(race, WRITE_SECOND, has_leader ? race->targets[0] : tally_last_replica(tally)->target);
+    send_write(race, WRITE_SECOND);
     if (is_held && tally->replica_count > 1 && await_held(race, WRITE_SECOND)) {
         race->was_reversed = release_in_two_orders(race);
     }
@@ -290,11 +297,13 @@ static void race_with_holds(struct race *race)
 /* In Paxos and the chat, the writes race to the leader. */
 static void race_freely(struct race *race)
 {
+    open_writer(race, WRITE_FIRST, race->targets[0]);
+    open_writer(race, WRITE_SECOND, race->targets[0]);
     race->network = calm;
     write_faults(race);
     pause_for(race, NOTICE_MS); /* a member whose network was calm already logs nothing */
-    send_write(race, WRITE_FIRST, race->targets[0]);
-    send_write(race, WRITE_SECOND, race->targets[0]);
+    send_write(race, WRITE_FIRST);
+    send_write(race, WRITE_SECOND);
 }
 
 /* ---- a lost packet ---- */
@@ -320,12 +329,13 @@ static void write_with_loss(struct race *race)
 {
     struct faults_file lossy = calm;
 
+    open_writer(race, WRITE_THIRD, race->tally.replicas[0].target);
     lossy.loss = LOSS;
     do {
         lossy.seed++;
     } while (lossy.seed < SEEDS_MAX && !loses_only_at_last(&race->tally, lossy.seed));
     change_network(race, lossy);
-    send_write(race, WRITE_THIRD, race->tally.replicas[0].target);
+    send_write(race, WRITE_THIRD);
     await_writes(race);
 }
 
@@ -360,7 +370,8 @@ static void write_at_follower(struct race *race)
     const struct tally_replica *follower = tally_last_replica(&race->tally);
     struct patience patience = patience_begin(race->host.time_ms);
 
-    send_write(race, WRITE_THIRD, follower->target);
+    open_writer(race, WRITE_THIRD, follower->target);
+    send_write(race, WRITE_THIRD);
     while (race_count_missing(race) > 0 && turn_within(race, &patience, PATIENCE_MS)) {
         race->was_refused = has_refused(race, follower->name);
     }
@@ -370,7 +381,7 @@ static void write_at_follower(struct race *race)
 
 static bool has_successor(const struct race *race)
 {
-    const char *leader = readiness_leader(&race->readiness);
+    const char *leader = race->old_leader;
 
     for (size_t i = 0; leader != NULL && i < race->members.count; i++) {
         struct text name = text_of(race->members.items[i]);
@@ -396,6 +407,16 @@ static void describe_isolation(const struct race *race, struct buffer *sides)
     }
 }
 
+/* A client that still waits when the leader is isolated would repeat its write. */
+static void await_answers(struct race *race)
+{
+    struct patience patience = patience_begin(race->host.time_ms);
+
+    while (race->tally.answers < tally_count_sent(&race->tally) &&
+           turn_within(race, &patience, PATIENCE_MS)) {
+    }
+}
+
 /* Returns NULL if no other member is elected in time. */
 static const char *await_new_leader(struct race *race)
 {
@@ -416,14 +437,16 @@ static void write_after_failover(struct race *race)
     struct faults_file partitioned = calm;
     struct buffer sides = {0};
 
-    race->old_leader = readiness_leader(&race->readiness);
+    open_writer(race, WRITE_THIRD, race->targets[0]);
+    await_answers(race);
     describe_isolation(race, &sides);
     partitioned.partition = buffer_string(&sides);
     change_network(race, partitioned);
     race->new_leader = await_new_leader(race);
     if (race->new_leader != NULL) {
-        send_write(race, WRITE_THIRD, race->targets[0]);
+        send_write(race, WRITE_THIRD);
         await_writes(race);
+        race->new_leader = await_new_leader(race); /* a rival may have outbid the first winner */
     }
     change_network(race, calm);
     buffer_free(&sides);
@@ -476,6 +499,7 @@ void race_run(struct race *race)
         race_freely(race);
     }
     if (await_writes(race)) {
+        race->old_leader = readiness_leader(&race->readiness);
         run_sequel(race);
     }
     faults_file_remove(PATH_OF_FAULTS(race), &race->host.error);

@@ -93,6 +93,9 @@ bool tally_add(struct tally *tally, const struct group_log *log)
     if (write != NO_WRITE && json_object_int(&log->event, "seq", 1, INT64_MAX, &seq)) {
         tally->seq[write] = seq;
     }
+    if (text_is(event, "complete") && text_is(group_log_text(log, "key"), race_key(WRITE_FIRST))) {
+        tally->answers++;
+    }
     if (replica == NULL) {
         return false;
     }

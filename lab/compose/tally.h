@@ -27,6 +27,7 @@ struct tally {
     size_t replica_count;
     bool is_shared; /* the servers have one copy of the data, which is replicas[0] */
     bool is_sent[RACE_WRITES];
+    unsigned answers;         /* that clients have logged for writes of the racing key */
     int64_t seq[RACE_WRITES]; /* the place in the total order; 0 if unknown */
 };
 
