@@ -24,6 +24,8 @@
 #endif
 #define IF_COMPLETE(function) (IS_COMPLETE ? (function) : NULL)
 
+#define COMPOSE_RUN "docker compose run --rm"
+
 static int version_command(int argc, char **argv)
 {
     (void)argc;
@@ -155,7 +157,7 @@ static int refer_to_large_image(int argc, char **argv)
     bool serves_page = strcmp(argv[0], "live") == 0;
     struct buffer line = {0};
 
-    buffer_add_format(&line, "docker compose run --rm %s%s", serves_page ? "--service-ports " : "",
+    buffer_add_format(&line, "%s %s%s", COMPOSE_RUN, serves_page ? "--service-ports " : "",
                       needs_course(argc, argv) ? "lab" : "core");
     for (int i = 0; i < argc; i++) {
         buffer_add_char(&line, ' ');

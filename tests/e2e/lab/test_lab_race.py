@@ -456,6 +456,25 @@ def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
         assert (folder.path / "members").read_text().split() == NODES
 
 
+def test_the_guide_of_parte3_waits_for_the_replay_after_a_restart():
+    with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
+        sequencer = store.start("sequencer", "sequencer")
+        nodes, targets = start_nodes(store)
+        folder.race("parte3", NODES, targets)
+        stop_all([sequencer, *nodes])
+
+        # The replay comes long after the node's last request for it.
+        store.start("node1", NET_DELAY_MS="3000")
+        store.start("sequencer", "sequencer")
+        command = [program("lab"), "guide", "parte3", "sequencer", "node1"]
+        with subprocess.Popen(command, env=os.environ | folder.settings, stdout=subprocess.PIPE) as guide:
+            try:
+                assert any(b"is ready" in line for line in guide.stdout)
+                assert [event["seq"] for event in folder.events("deliver")] == [1, 2]
+            finally:
+                guide.terminate()
+
+
 def test_the_guide_names_a_member_that_has_exited():
     with Folder() as folder, Group(**folder.settings) as group:
         screen = folder.path / "guide.txt"
