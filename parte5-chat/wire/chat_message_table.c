@@ -19,7 +19,6 @@ const struct field chat_fields[FIELD_COUNT] = {
 #define BIT(code)    (UINT64_C(1) << FIELD_CODE_##code)
 #define ALWAYS       (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
 #define ALL_ANSWERS  (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
-#define JOIN_PLACE   (BIT(SEQ) | BIT(AFTER_ID))
 #define NOTE         (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
 #define NOTE_CHANGES (NOTE | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
@@ -43,7 +42,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
                                 .request = BIT(USER),
                                 .request_optional = BIT(PASSWORD),
                                 .answer = BIT(STATUS),
-                                .answer_optional = BIT(TOKEN) | JOIN_PLACE,
+                                .answer_optional = BIT(TOKEN) | BIT(SEQ) | BIT(AFTER_ID),
                                 .says_sucesso = true};
     case SERVICE_REGISTER:
         return (struct service){"register", .request = BIT(USER) | BIT(PASSWORD), .answer = BIT(STATUS),
@@ -63,7 +62,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
                                 .request = BIT(CHANNEL),
                                 .request_optional = BIT(USER) | BIT(TOKEN),
                                 .answer = BIT(STATUS),
-                                .answer_optional = BIT(MESSAGE) | JOIN_PLACE,
+                                .answer_optional = BIT(MESSAGE) | BIT(SEQ) | BIT(AFTER_ID),
                                 .says_sucesso = true};
     case SERVICE_LEAVE:
         return (struct service){"leave",

@@ -61,12 +61,12 @@ def expect_posts(prompt, posts):
     assert posts_of(prompt) == posts, prompt.shown[-30:]
 
 
-def post_burst(chat, count):
-    """Posts the numbers from 0, a hundred at a time. A single server keeps their order."""
+def post_burst(chat, posts):
+    """Sends the posts, a hundred at a time. A single server keeps their order."""
     with Socket(zmq.DEALER, chat.broker.endpoint("CLIENTS_PORT")) as writer:
-        for first in range(0, count, 100):
-            for number in range(first, first + 100):
-                data = {"user": "ana", "channel": "geral", "message": str(number)}
+        for first in range(0, len(posts), 100):
+            for text in posts[first : first + 100]:
+                data = {"user": "ana", "channel": "geral", "message": str(text)}
                 writer.socket.send(msgpack.packb({"service": "publish", "data": data}))
             for _ in range(100):
                 assert writer.answer(True, "publish")["status"] == "OK"
@@ -145,11 +145,10 @@ def test_a_client_without_a_broker_shows_posts_up_to_a_gap_and_says_why_it_waits
 
 
 def long_a_burst_behind_a_blocked_screen_leaves_no_gap():
-    with started() as (chat, client), reader_of(chat) as prompt:
+    with started() as (chat, _), reader_of(chat) as prompt:
         posts = [f"{number} {'.' * 4000}" for number in range(6000)]
         with prompt.screen_lock:
-            for text in posts:
-                post(client, text)
+            post_burst(chat, posts)
             wait_until(lambda: chat.proxy.events("discard"), "the proxy drops publications")
         expect_posts(prompt, posts)
 
@@ -159,7 +158,7 @@ def long_after_a_long_absence_the_client_shows_the_latest_posts_and_counts_the_o
         chat.proxy.kill()
         with paused(prompt.process):
             client.ask("users")  # after any check that is under way
-            post_burst(chat, MISSED_MAX + 1500)
+            post_burst(chat, range(MISSED_MAX + 1500))
         expect_posts(prompt, range(1500, MISSED_MAX + 1500))
         assert "geral: skipped 1500 older messages" in prompt.shown
 
