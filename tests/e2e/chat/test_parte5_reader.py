@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 import uuid
+from pathlib import Path
 
 import msgpack
 import zmq
@@ -18,7 +19,7 @@ from chat_prompt import Prompt
 from chat_steps import create_ana_and_geral, post, posts_in, publish_many, texts
 from logs import read_log
 from machines import classroom
-from ordem import LIMIT, paused, wait_until
+from ordem import LIMIT, paused, scratch_folder, wait_until
 from ports import hold_port
 from tap import main
 
@@ -208,6 +209,28 @@ def test_posts_that_reuse_the_numbers_of_lost_ones_are_shown():
         create_ana_and_geral(client)
         publish_many(client, 13, 3)
         expect_posts(prompt, range(16))
+
+
+def long_in_a_split_brain_no_post_repeats_and_the_surviving_ones_keep_their_order():
+    with scratch_folder() as folder:
+        faults = Path(folder, "faults.json")
+        faults.write_text("{}")
+        with started(2, NET_FAULTS_FILE=str(faults)) as (chat, client), reader_of(chat) as prompt:
+            chat.wait_until_in_sync()
+            faults.write_text('{"NET_PARTITION": "server1|server2,reference"}')
+            wait_until(lambda: all(server.leads() for server in chat.servers.values()), "two primaries")
+            publish_many(client, 0, 20)
+            chat.proxy.kill()
+            publish_many(client, 20, 20)
+            faults.write_text("{}")
+            chat.same_data()
+            post(client, "healed")
+
+            _, *surviving = posts_in(chat.same_data())
+            wait_until(lambda: "healed" in posts_of(prompt), lambda: prompt.shown)
+            shown = posts_of(prompt)
+            assert len(set(shown)) == len(shown) > len(surviving), shown
+            assert [text for text in shown if text in surviving] == surviving, (shown, surviving)
 
 
 # ---- whose posts are fetched ----
