@@ -16,7 +16,8 @@
  * It does not guarantee an order between topics, or between the two sides of a split brain. A post that both
  * sides have stored can hide a gap before it.
  *
- * To break it: in is_next, return true. A lost post then stays lost if another one follows it. */
+ * To break it: in is_next, return true. A lost post then stays lost if another one follows it.
+ * `make test ONLY=test_chat_reader` finds such a run. */
 #include "parte5-chat/rules/reader.h"
 
 #include "common/invariant.h"

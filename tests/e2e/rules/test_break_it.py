@@ -12,7 +12,7 @@ import re
 import sys
 
 from ordem import ROOT
-from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, broken_source, source_of
+from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, READER, broken_source, source_of
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
@@ -96,6 +96,13 @@ def long_the_simulation_of_the_chat_finds_each_proposed_bug():
         with broken_copy(path) as folder:
             status, output = type_in(folder, "make sim PART=parte5")
         assert status != 0 and "seeds failed; seed" in output, (path, output[-2000:])
+
+
+def long_the_test_of_the_reader_finds_its_proposed_bug():
+    test = "build/tests/unit/parte5-chat/rules/test_chat_reader"
+    with broken_copy(READER) as folder:
+        status, output = type_in(folder, f"make {test} && {test}")
+    assert status != 0 and "a post is missing" in output, output[-2000:]
 
 
 # No sanitizer: it finds nothing in a rule that is wrong on purpose.

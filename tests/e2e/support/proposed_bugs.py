@@ -9,7 +9,8 @@ from ordem import ROOT
 
 EDITS = read_edits(os.path.join(ROOT, "tests/e2e/support/break_it.txt"))
 PAXOS_RULES = [path for path in EDITS if path.startswith("paxos/")]
-CHAT_RULES = [path for path in EDITS if path.startswith("parte5-chat/")]
+READER = "parte5-chat/rules/reader.c"  # the clients' rule, which the simulation of the servers does not run
+CHAT_RULES = [path for path in EDITS if path.startswith("parte5-chat/") and path != READER]
 
 
 def source_of(path):
