@@ -5,6 +5,10 @@
 #include <stdlib.h>
 #include <uthash.h>
 
+/* The table grows when a chain gets this long. uthash waits for 10, but each link costs a cache miss. */
+#undef HASH_BKT_CAPACITY_THRESH
+#define HASH_BKT_CAPACITY_THRESH 6U
+
 struct name {
     UT_hash_handle hh;
     uint32_t number;
