@@ -1,4 +1,4 @@
-"""Measures `lab compare` relative to jq and on logs of two sizes, and the report relative to `lab compare`."""
+"""Measures `lab compare` relative to jq, and the report relative to `lab compare`."""
 
 import os
 import shutil
