@@ -101,7 +101,7 @@ def long_the_simulation_of_the_chat_finds_each_proposed_bug():
 def long_the_test_of_the_reader_finds_its_proposed_bug():
     test = "build/tests/unit/parte5-chat/rules/test_chat_reader"
     with broken_copy(READER) as folder:
-        status, output = type_in(folder, f"make {test} && {test}")
+        status, output = type_in(folder, f"make {test} && env -u ORDEM_TESTS {test}")
     assert status != 0 and "a post is missing" in output, output[-2000:]
 
 
