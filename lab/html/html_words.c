@@ -32,9 +32,9 @@ static const struct {
     {"show_it", N_("Show where")},
     {"problems", N_("About these logs")},
     {"diagram", N_("Space and time")},
-    {"diagram_note", N_("Time runs from left to right, each line is a process, each arrow a message. Wheel "
-                        "or + and − to zoom, drag or arrow keys to move, point at a mark for its log line, "
-                        "click to pin it.")},
+    {"diagram_note", N_("Time runs from left to right. Each line is a process, and each arrow a message. "
+                        "Zoom with the wheel or with + and −, and move by dragging or with the arrow keys. "
+                        "Point at a mark to see its log line, and click to pin it.")},
     {"diagram_broker", N_("Each arrow between members passes through RabbitMQ, which is not in the logs. The "
                           "logs do not say when an "
                           "answer left, so its arrow starts at the node's last step for that command.")},
@@ -121,8 +121,7 @@ static const struct {
     {"more_keys", N_("Keys that are not listed: {0}.")},
     {"key", N_("key")},
     {"orders", N_("Delivery orders")},
-    {"orders_note", N_("One column for each replica, in the order in which it delivered. Marked: rows that "
-                       "are not the same.")},
+    {"orders_note", N_("Each column lists one replica's deliveries in order. Rows that differ are marked.")},
     {"orders_same", N_("The replicas delivered in the same order.")},
     {"orders_single", N_("Fewer than two replicas delivered a command, so there is nothing to compare.")},
     {"orders_chat",
@@ -143,20 +142,20 @@ static const struct {
     {"latency_arrivals_chat", N_("from a client's request to the post's arrival at a subscriber")},
     {"latency_staged", N_("The lab held these writes to stage a race, so their times mean nothing.")},
     {"latency_axis", N_("time (logarithmic)")},
-    {"share_axis", N_("share that was at least as fast")},
+    {"share_axis", N_("fraction with at most this latency")},
     {"none_measured", N_("Nothing was measured.")},
     {"messages", N_("Messages per command")},
     {"unlogged", N_("not logged")},
     {"messages_note", N_("A message counts once for each receiver.")},
     {"messages_other", N_("The logs contain only the messages that carry a command.")},
-    {"messages_datagrams", N_("One multicast is addressed to every node, also its sender.")},
+    {"messages_datagrams", N_("One multicast is addressed to every node, including its sender.")},
     {"messages_broker",
      N_("RabbitMQ's confirmations, heartbeats and recovery messages are not logged, and do not count.")},
     {"messages_paxos",
      N_("Each process logs one count when it stops. That includes heartbeats, elections and "
         "reads. Several commands can share a message.")},
     {"messages_chat",
-     N_("The logs contain no heartbeat, and nothing of the broker, the proxy or a shared volume.")},
+     N_("The logs contain no heartbeats, and no traffic of the broker, the proxy or a shared volume.")},
     {"messages_partial", N_("A process that did not stop properly has logged no count, so the true figures "
                             "are higher.")},
     {"commands", N_("{0} commands")},

@@ -94,7 +94,7 @@ static int add_logs(struct report_html *html, const char *argument, struct error
         code = report_judge(&report, error);
     }
     if (code == 0 && report.history.event_count == 0) {
-        code = error_set(error, ERROR_FILE, "%.200s holds no line of an Ordem log", argument);
+        code = error_set(error, ERROR_FILE, "%.200s contains no Ordem log lines", argument);
     }
     if (code == 0) {
         html_put_run(html->out, html->runs++, report_html_name(argument), &report);

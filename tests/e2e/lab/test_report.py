@@ -822,7 +822,7 @@ def test_unusable_logs_and_output_files_are_refused():
     os.symlink("/dev/full", full)
     for arguments, words in (
         ([empty], "holds no log"),
-        ([nothing], "holds no line"),
+        ([nothing], "contains no Ordem log lines"),
         ([], "needs the logs"),
         ([diverging_run(), "--out", f"{nothing}/x.html"], "nothing.jsonl"),
         ([diverging_run(), "--out", full], "full.html: No space left"),

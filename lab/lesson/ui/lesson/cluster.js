@@ -339,7 +339,9 @@ export class Cluster {
   /** A process sends one message to a broker, however many receivers it has.
    * @param {Message} message */
   #count(message) {
-    const isFirstCopy = !this.counted.some(({ from, value }) => from === message.from && value === message.value);
+    const isFirstCopy = !this.counted.some(
+      ({ from, value }) => from === message.from && value === message.value,
+    );
     if (this.design.hidesBroker && isFirstCopy) {
       this.counted.push({ ...message, to: HIDDEN_BROKER });
     }

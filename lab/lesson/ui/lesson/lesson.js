@@ -329,7 +329,10 @@ export class Lesson {
     const dots = counted.map((message, i) =>
       sketch("i", {
         key: `${this.#runs}/${i}`,
-        class: classes(toneClass(message.kind === "promise" ? 0 : message.value), isHollow(message) && "hollow"),
+        class: classes(
+          toneClass(message.kind === "promise" ? 0 : message.value),
+          isHollow(message) && "hollow",
+        ),
       }),
     );
     patch(

@@ -15,8 +15,16 @@ const PAXOS = { name: "paxos", hasLeader: true, hasElection: true };
 export const STEPS = [
   { name: "parte1", design: { name: "parte1" }, findings: ["lucky", "disagree"] },
   { name: "parte2", design: { name: "parte2", hub: "broker" }, findings: ["lucky", "disagree"] },
-  { name: "parte3", design: { name: "parte3", hub: "sequencer", hidesBroker: true }, findings: ["agree", "stop"] },
-  { name: "parte4", design: { name: "parte4", hasLeader: true, hidesBroker: true }, findings: ["agree", "stop"] },
+  {
+    name: "parte3",
+    design: { name: "parte3", hub: "sequencer", hidesBroker: true },
+    findings: ["agree", "stop"],
+  },
+  {
+    name: "parte4",
+    design: { name: "parte4", hasLeader: true, hidesBroker: true },
+    findings: ["agree", "stop"],
+  },
   { name: "paxos", design: PAXOS, findings: ["agree", "survive"] },
   { name: "takeover", design: PAXOS, findings: ["safe"] },
 ];
