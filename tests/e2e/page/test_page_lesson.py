@@ -118,7 +118,7 @@ def long_the_same_choices_lead_through_all_steps():
 
     lesson.press("main")
     play_the_last_step(lesson)
-    assert page.texts("#onward-recap td b") == [re.search(r"\d+", each)[0] for each in results]
+    assert page.texts("#onward-recap td b") == [re.search(r"×(\d+)", each)[1] for each in results]
     page.press("#onward-close")
     assert not page.is_shown("#onward")
 
