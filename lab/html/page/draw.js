@@ -67,7 +67,7 @@ function labelOf(command) {
 }
 
 /* Names the step of a followed command that an event is. Returns "" if its mark says enough. */
-function stepLabelOf({ run, path }, { block, i }) {
+function stepLabelOf({ run, path, signs }, { block, i }) {
   const counter = block.b[i] > 0 ? String(block.b[i] - 1) : "";
   const kind = run.kindOf(block, i);
   switch (kind) {
@@ -81,7 +81,7 @@ function stepLabelOf({ run, path }, { block, i }) {
     case "vote":
       return counter === "1" ? word("step_vote") : word("step_votes", counter);
     case "hold":
-      return word("step_hold");
+      return signs.has("rule") ? "" : word("step_hold"); /* such a rule may hold every command back */
     case "say":
       return `${textOf(block, block.a[i]) ?? ""} ${counter}`;
     case "hear":

@@ -77,8 +77,8 @@ export const LESSON_WORDS = {
   disagreeResult: ["disagree", "divergem"],
   luckyResult: ["lucky", "sorte"],
   agreeResult: ["agree", "concordam"],
-  stopResult: ["agree, but stop", "concordam, mas param"],
-  surviveResult: ["agree, and go on", "concordam e seguem"],
+  stopResult: ["agree, but stop", "iguais, mas param"],
+  surviveResult: ["agree, and go on", "iguais, e seguem"],
   safeResult: ["the promise saves x = A", "a promessa salva x = A"],
 
   // On the stage
