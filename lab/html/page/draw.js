@@ -53,7 +53,8 @@ function chooseBend(x1, y1, x2, y2, marks) {
     const slope = ((x2 - x1) * (1 + 2 * bend * (1 - 2 * t))) / (y2 - y1);
     return Math.abs(mark.x - x) / Math.hypot(1, slope);
   };
-  const clearances = BENDS.map((bend) => Math.min(CLEARANCE, ...passed.map((mark) => distanceTo(mark, bend))));
+  const clearanceOf = (bend) => Math.min(CLEARANCE, ...passed.map((mark) => distanceTo(mark, bend)));
+  const clearances = BENDS.map(clearanceOf);
   return BENDS[clearances.indexOf(Math.max(...clearances))];
 }
 

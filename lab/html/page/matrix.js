@@ -66,7 +66,8 @@ function storiesOf(matrix, row) {
   const items = Object.entries(matrix.columns).flatMap(([name, title]) => {
     const { outcome, counterexample, why } = row.cells[name];
     const story = outcome === "unknown" ? why : counterexample?.story;
-    return story ? [make("li", {}, make("strong", {}, `${MARKS[outcome]} ${title}: `), logText(story), ".")] : [];
+    const heading = make("strong", {}, `${MARKS[outcome]} ${title}: `);
+    return story ? [make("li", {}, heading, logText(story), ".")] : [];
   });
   if (items.length === 0) return "";
   const summary = make("summary", {}, word("matrix_stories", row.part));

@@ -230,7 +230,7 @@ def test_both_diagrams_have_each_acknowledgement_of_a_rule():
     summary = json.loads(unpack(report, "run0"))
     assert summary["traffic"]["total"][0][1] == 8
     arrows = check_arrows(summary["sequence"]).arrows
-    assert len({arrow.start for arrow in arrows if arrow.label == "RULE [7]"}) == 2, arrows
+    assert len({arrow.start for arrow in arrows if arrow.label == "RULE 7"}) == 2, arrows
 
 
 # ---- the first screen ----
