@@ -33,7 +33,7 @@
 
 #define SERVER_HEARTBEATS_PER_TIMEOUT 6
 #define SERVER_ANSWER_FRAME           "answer" /* see server_peers.c */
-#define SERVER_RETURN_FRAME           "return" /* precedes each message on a return path; see server_links.c */
+#define SERVER_RETURN_FRAME           "return" /* begins a message on a return path (server_links.c) */
 
 struct server;
 
@@ -185,10 +185,9 @@ struct server {
     struct replication replication;
     struct chat_store store;
     enum server_disk disk;
+    bool mute; /* after a failed commit: takes no part in elections and replication */
     uint64_t disk_since_ms, next_try_ms; /* the times of the failed commit and of the next probe for space */
-    bool mute;               /* after a failed commit: takes no part in elections and replication */
-    uint64_t waits_since_ms; /* when this server began to wait for missing servers; else 0 */
-    char wait_refusal[300];  /* the refusal that names the missing servers */
+    uint64_t waits_since_ms;             /* when this server began to wait for missing servers; else 0 */
     struct server_clock clock;
     struct server_summary summary;
     int64_t followed;           /* the epoch of the last leader that this server has logged */
@@ -196,6 +195,7 @@ struct server {
     uv_prepare_t commit;        /* commits before the loop waits */
     struct bad_network network; /* applies to messages from other servers and the reference server */
     uint64_t next_heartbeat_ms;
+    char wait_refusal[300];              /* the refusal that names the missing servers */
     bool ranked;                         /* the reference server has confirmed the rank */
     char lists_warning[CHAT_REASON_MAX]; /* the reference server's last warning about SERVERS */
     bool loading;                        /* this server is loading its files, or finding its volume */
