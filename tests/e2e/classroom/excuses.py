@@ -80,6 +80,7 @@ FOREIGN_VOLUME = Excuse("parte5-chat/operating.md", "wait for that volume", "ano
 # Patterns for "SYSTEM MACHINE FAULT". The first match applies.
 EXCUSES = {
     "paxos-three ? firewall": CLOSED_LEARNER,
+    "chat-lease 1 firewall": CLOSED_FIRST._replace(logged="broker"),  # only a leader or a client notices
     "* 1 firewall": CLOSED_FIRST,
     "paxos 2 firewall": CLOSED_LEARNER,
     "chat 2 firewall": CLOSED_SERVER,

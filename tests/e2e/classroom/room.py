@@ -14,7 +14,6 @@ from machines import classroom
 from ordem import LIMIT, wait_until
 
 DATA_FOLDERS = ("data", "build/data")
-BURST_CLIENTS = 40
 
 
 def has_started(member):
@@ -143,7 +142,7 @@ class Room(contextlib.ExitStack):
         machine.members, machine.writer = [], None
         self.last_stop = next(self.numbers)
 
-    def write_burst(self, machine, count):
+    def write_burst(self, machine, count, clients=40):
         """Many clients write at full speed, until that many writes are acknowledged."""
         system = self.system
 
@@ -157,8 +156,8 @@ class Room(contextlib.ExitStack):
                 self.acknowledged.extend(written)
                 missing -= len(written)
 
-        with concurrent.futures.ThreadPoolExecutor(BURST_CLIENTS) as pool:
-            list(pool.map(write_share, [count // BURST_CLIENTS] * BURST_CLIENTS))
+        with concurrent.futures.ThreadPoolExecutor(clients) as pool:
+            list(pool.map(write_share, [count // clients] * clients))
 
     # ---- files ----
 
@@ -185,9 +184,10 @@ class Room(contextlib.ExitStack):
         return {path: os.path.getsize(path) for path in self.logs}
 
     def logged_since(self, sizes):
-        """The text that all members have logged since log_sizes returned these sizes."""
+        """What the members have logged since log_sizes returned these sizes, and the writers' last answers."""
         parts = (Path(path).read_bytes()[sizes.get(path, 0) :] for path in self.logs)
-        return b"".join(parts).decode(errors="replace")
+        answers = [machine.writer.last_answer for machine in self.machines if machine.writer]
+        return b"".join(parts).decode(errors="replace") + "".join(answers)
 
     def last_warnings(self):
         lines = []

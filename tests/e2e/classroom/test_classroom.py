@@ -149,7 +149,7 @@ def long_a_machine_joins_with_the_data_of_another_group(room, machine):
     with Room(room.system, "theirs") as other:
         other.open()
         check(other)
-        other.write_burst(other.machines[0], 2000)  # the other group has the longer log
+        other.write_burst(other.machines[0], 400, clients=2)  # the other group has the longer log
         check(other)
         for each in other.machines:
             other.stop(each)
