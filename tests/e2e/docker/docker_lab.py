@@ -83,9 +83,11 @@ def pages_work(clone):
 def demos_work(clone):
     old = Composition(clone.folder / "common", [])
     status, output = old.compose("run", "--rm", "-T", "demo", "--quick")
-    rows = set(re.findall(r"^  (parte\d|paxos)  .*[✓✗]", output, re.M))
+    row = re.search(r"^total order( +[✓✗] \S+){5}\s*$", output, re.M)
     check(
-        "-f common/docker-compose.yml run demo: a row for each part", status != 1 and len(rows) == 5, output
+        "-f common/docker-compose.yml run demo: a column for each part",
+        status != 1 and row is not None,
+        output,
     )
     check(
         "the demo writes its report to build/report, and names it",

@@ -117,9 +117,7 @@ def check_demo(programs):
         status, output = as_user(
             folder, f"{programs}/lab", "demo", "--quick", "--seeds", "1", HOME=folder, AMQP_URL=""
         )
-        rows = re.findall(r"^  (parte\d|paxos)  .*[✓✗]", output, re.M)
-        context = (status, output)
-        assert list(dict.fromkeys(rows)) == ["parte1", "parte2", "parte3", "parte4", "paxos"], context
+        assert re.search(r"^total order( +[✓✗] \S+){5}\s*$", output, re.M), (status, output)
         assert "runs/demo-seed42/report.html" in files(folder), files(folder)
 
 

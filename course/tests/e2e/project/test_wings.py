@@ -114,7 +114,7 @@ def long_the_rest_builds_and_passes_its_tests_without_the_course():
         copy_sources(folder)
         delete_the_course(folder)
         output = type_in(folder, "make demo")[1]  # on a busy machine, a cell may be "?"
-        assert len(set(re.findall(r"^  (parte\d|paxos)  .*[✓✗]", output, re.M))) == 5, output
+        assert re.search(r"^total order( +[✓✗] \S+){5}\s*$", output, re.M), output
         check_the_refusals(folder)
         assert " 0 failed" in succeeds(folder, "env -u ORDEM_TESTS -u ORDEM_LONG make test")
         succeeds(folder, "make short && make package", DPKG_DEB_COMPRESSOR_TYPE="none")
