@@ -56,12 +56,25 @@ static void log_loss(struct replica *replica, struct loss loss)
             "updates of an earlier leader are lost (%s), although clients may have got ok for them", numbers);
 }
 
-void audit_unapplied(struct audit *audit, const struct message *update)
+void audit_received(struct audit *audit, const struct message *update)
 {
+    if (update->epoch == audit->epoch && update->seq <= audit->verified_seq) {
+        audit->verified_seq = 0; /* a new leader may have sent it: the next announcement tells */
+    }
     if (update->epoch != MESSAGE_NO_EPOCH && audit->unapplied_count < UNAPPLIED_MAX) {
         struct unapplied entry = {.epoch = update->epoch, .seq = update->seq};
         text_copy(entry.id.text, sizeof entry.id.text, update->message_uuid);
         *memory_add(audit->unapplied, audit->unapplied_count, audit->unapplied_capacity) = entry;
+    }
+}
+
+/* Most updates are applied as they arrive. audit_tick removes the others. */
+static void forget_if_newest(struct audit *audit, const struct message *update)
+{
+    size_t count = audit->unapplied_count;
+
+    if (count > 0 && text_is(update->message_uuid, audit->unapplied[count - 1].id.text)) {
+        audit->unapplied_count--;
     }
 }
 
@@ -118,6 +131,7 @@ static void check_claim(struct audit *audit)
 
 void audit_applied(struct audit *audit, const struct message *update)
 {
+    forget_if_newest(audit, update);
     add_to_digest(&audit->replica->recovery.store, update->message_uuid);
     check_claim(audit);
 }

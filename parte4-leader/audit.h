@@ -26,8 +26,8 @@ void audit_peer_state(struct audit *audit, const struct recovery_note *state, co
 /* The store has applied this update. */
 void audit_applied(struct audit *audit, const struct message *update);
 
-/* The rule has held back or discarded this update. */
-void audit_unapplied(struct audit *audit, const struct message *update);
+/* This update has arrived, and the rule gets it next. */
+void audit_received(struct audit *audit, const struct message *update);
 
 /* The leader has announced its last number and its digest. */
 void audit_announcement(struct audit *audit, const struct recovery_note *note);

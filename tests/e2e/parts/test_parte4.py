@@ -14,6 +14,7 @@ import uuid
 
 import grpc
 
+from machines import classroom
 from ordem import LIMIT, program, wait_until
 from parte1_group import command
 from ports import reserved_port
@@ -83,6 +84,22 @@ def test_a_follower_refuses_set_and_names_the_leader():
         wait_until(lambda: "leader_address" in followers[0].set("x", 2), "the leader's address")
         reply = followers[0].set("x", 2)
         assert reply["leader_address"] in reply["message"], reply
+
+
+def long_a_follower_names_an_address_that_another_machine_can_reach():
+    with classroom() as (first, second):
+        url = first.start(f"build/lab broker --host {first.address}").stdout.readline().strip()
+        first.start(f"{url} build/parte4 leader")
+        second.start(f"{url} build/parte4 follower")
+
+        def write_at(target):
+            client = second.start(f"build/parte4 client --target {target} --timeout {LIMIT}")
+            return json.loads(client.communicate("SET x 1\n")[0])
+
+        address = wait_until(
+            lambda: write_at("localhost:50071").get("leader_address"), "the leader's address"
+        )
+        assert address == f"{first.address}:50071" and write_at(address)["status"] == "ok"
 
 
 def test_a_leader_without_settings_keeps_its_writes_and_names_the_folders_of_earlier_versions():
