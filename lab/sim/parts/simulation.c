@@ -453,6 +453,16 @@ static void wait_for_recovery(void)
     }
 }
 
+static bool has_reached_all(unsigned command)
+{
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        if (sim_runs(node) && !clients_see_commands(node, command)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* True if node1 acknowledges a new command, and all running nodes apply it. */
 static bool makes_progress(void)
 {
@@ -463,12 +473,11 @@ static bool makes_progress(void)
         return false;
     }
     take_step((struct try_step){STEP_SUBMIT, 0});
-    wait_for_recovery();
-    bool has_arrived = sim.calls.ok > ok;
-    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
-        has_arrived = has_arrived && (!sim_runs(node) || clients_see_commands(node, index));
+    heal();
+    if (sim.calls.ok == ok || !has_reached_all(index)) {
+        wait_for_recovery();
     }
-    return has_arrived;
+    return sim.calls.ok > ok && has_reached_all(index);
 }
 
 /* In a quarter of the runs node3 stays dead. In another quarter it keeps its connections, but never answers.
