@@ -203,6 +203,9 @@ static void record_state(void)
             RECORD(RECORD_MAIN, _("%s leads; the first undecided instance is %llu"), member->name,
                    (unsigned long long)member->proposer.first);
         }
+        if (member->firewall != FIREWALL_NONE) {
+            RECORD(RECORD_MAIN, _("%s is still behind its firewall"), member->name);
+        }
     }
 }
 
