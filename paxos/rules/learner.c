@@ -123,6 +123,7 @@ void learner_receive(struct learner *learner, const struct paxos_message *messag
     if (message->type == PAXOS_ACCEPTED && message->from <= learner->acceptors && !counts_others) {
         for (size_t i = 0; i < message->count; i++) {
             count_accepted(learner, message->from, &message->proposals[i]);
+            learner->next_was_reported |= message->proposals[i].instance == learner->applied + 1;
         }
         if (message->instance > learner->forgotten) {
             learner->forgotten = message->instance;
@@ -160,23 +161,21 @@ static void announce_checkpoint(const struct learner *learner, struct paxos_acti
     }
 }
 
-/* Counts a round of fetches that has left the next instance with too few votes, and returns true. Silence
- * does not count: an election would not help a learner on a slow link, or behind a firewall. */
+/* Counts a round of fetches that has left the next instance with too few votes, and returns true. A round
+ * lasts until a majority has sent votes, among them one for that instance. Mere waiting does not count: an
+ * election would not help a learner on a slow link, or behind a firewall. */
 static bool count_fruitless_round(struct learner *learner)
 {
-    bool has_answers = members_count(learner->answering) >= members_majority(learner->acceptors);
+    bool is_stuck = learner->stuck_ticks > 0;
+    bool has_majority = members_count(learner->answering) >= members_majority(learner->acceptors);
 
-    if (learner->stuck_ticks == 0) {
-        learner->answering = 0;
-        learner->fruitless = 0;
-        return false;
-    }
-    if (!has_answers || proposal_map_find(&learner->tallies, learner->applied + 1) == NULL) {
+    if (is_stuck && !(has_majority && learner->next_was_reported)) {
         return false;
     }
     learner->answering = 0;
-    learner->fruitless++;
-    return true;
+    learner->next_was_reported = false;
+    learner->fruitless = is_stuck ? learner->fruitless + 1 : 0;
+    return is_stuck;
 }
 
 void learner_tick(struct learner *learner, struct paxos_actions *out)

@@ -20,6 +20,7 @@ struct learner {
     uint64_t applied_at_tick; /* `applied` at the last tick */
     unsigned stuck_ticks;     /* ticks without progress while behind */
     uint32_t answering;       /* the set of acceptors that have sent votes in this round of fetches */
+    bool next_was_reported;   /* one of those votes was for the instance after `applied` */
     unsigned fruitless;       /* rounds of fetches in a row that a majority has answered, without progress */
 
     uint64_t backup;          /* a store has a backup of the state up to this instance */

@@ -266,6 +266,7 @@ static void count_accepted(struct proposer *proposer, uint64_t instance, uint32_
     INVARIANT(ballot_compare(slot->ballot, proposer->ballot) == 0); /* votes of different ballots never mix */
     slot->accepted |= members_bit(acceptor);
     if (is_decided(proposer, slot)) {
+        proposer->confirmed_ms = proposer->now_ms; /* on a busy link, a CONFIRM may wait behind Accepts */
         paxos_actions_add(out, (struct paxos_action){PAXOS_DECIDED, .instance = instance,
                                                      .value = value_keep(slot->value)});
     }

@@ -79,6 +79,17 @@ static bool is_done(void)
     return true;
 }
 
+/* Such a write prolongs the healing. If it is never applied, check_answers reports it. */
+static bool has_unapplied_write(void)
+{
+    for (size_t i = 0; i < world.operations_count; i++) {
+        if (world.operations[i].decided && !world.operations[i].applied) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void tick(struct paxos_member *member, unsigned round, uint64_t draw)
 {
     if (member->role == TO_LEARNERS && (round + 1) % CHECKPOINT_ROUNDS == 0) {
@@ -227,11 +238,14 @@ void world_heal(void)
     if (!world.options.scripted && !world.mix.heals_minimum && random_below(&random, 2) == 0) {
         raise_firewalls(&random);
     }
-    for (unsigned i = 0; i < HEAL_ROUNDS && calm < CALM_ROUNDS && !recorder.failed; i++) {
+    for (unsigned i = 0; i < HEAL_ROUNDS && !recorder.failed; i++) {
         recorder.on = recorded && i < (world.options.brief ? BRIEF_ROUNDS : TRACED_ROUNDS);
         heal_round(&random, i);
         bool is_calm = i > EARLY_ROUNDS && is_done();
         calm = is_calm ? calm + 1 : 0;
+        if (calm >= CALM_ROUNDS && !has_unapplied_write()) {
+            break;
+        }
     }
     if (calm < CALM_ROUNDS && !recorder.failed) {
         recorder.on = recorded;

@@ -219,8 +219,9 @@ static void a_learners_memory_is_bounded(void **state)
 }
 
 /* Counts the fetches that the learner sends to a role while the first `answering` acceptors answer. Only
- * acceptor 1 has a vote. */
-static unsigned count_fetches(struct learner *learner, enum paxos_to to, uint32_t answering)
+ * acceptor 1 has a vote, for `instance`. */
+static unsigned count_fetches(struct learner *learner, enum paxos_to to, uint32_t answering,
+                              uint64_t instance)
 {
     unsigned count = 0;
 
@@ -230,7 +231,7 @@ static unsigned count_fetches(struct learner *learner, enum paxos_to to, uint32_
             struct paxos_message *answer =
                 paxos_message_create(PAXOS_ACCEPTED, from, (struct ballot){1, 1}, 0);
             if (from == 1) {
-                paxos_message_add(answer, 1, answer->ballot, NULL);
+                paxos_message_add(answer, instance, answer->ballot, NULL);
             }
             learner_receive(learner, answer, &out);
             paxos_message_release(answer);
@@ -255,14 +256,15 @@ static void a_learner_asks_the_leader_only_if_an_election_would_help(void **stat
 
     learner_init(&learner, OWN_ID, ACCEPTORS);
     learner_receive(&learner, beat, &out);
-    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, 0), 0);
-    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, 1), 0);
-    assert_int_equal(count_fetches(&learner, TO_LEARNERS, 1), 0);
-    assert_true(count_fetches(&learner, TO_PROPOSERS, ACCEPTORS) > 0);
+    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, 0, 1), 0);
+    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, 1, 1), 0);
+    assert_int_equal(count_fetches(&learner, TO_LEARNERS, 1, 1), 0);
+    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, ACCEPTORS, 2), 0);
+    assert_true(count_fetches(&learner, TO_PROPOSERS, ACCEPTORS, 1) > 0);
 
     learner_receive(&learner, forgotten, &out);
-    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, ACCEPTORS), 0);
-    assert_true(count_fetches(&learner, TO_LEARNERS, 0) > 0);
+    assert_int_equal(count_fetches(&learner, TO_PROPOSERS, ACCEPTORS, 1), 0);
+    assert_true(count_fetches(&learner, TO_LEARNERS, 0, 1) > 0);
     paxos_message_release(beat);
     paxos_message_release(forgotten);
     paxos_actions_free(&out);
