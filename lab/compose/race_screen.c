@@ -89,7 +89,7 @@ static void print_replicas(const struct screen *screen,
 static void add_name(struct column *column, const struct screen *screen, const struct tally_replica *replica)
 {
     const char *leader = readiness_leader(&screen->race->readiness);
-    bool is_primary = leader != NULL && strcmp(leader, replica->name) == 0;
+    bool is_primary = is_chat(screen->race->plan) && leader != NULL && strcmp(leader, replica->name) == 0;
 
     column_add(column, STYLE_FAINT,
                text_of(is_primary ? STRING_OF(_("%s (primary)"), leader) : replica->name));

@@ -379,18 +379,22 @@ static void write_at_follower(struct race *race)
 
 /* ---- a failover ---- */
 
-static bool has_successor(const struct race *race)
+/* If the user has killed a proposer, the race has shown a real failover. A staged one would bury its lines.
+ */
+static bool can_stage_failover(const struct race *race)
 {
-    const char *leader = race->old_leader;
+    unsigned proposers = 0;
 
-    for (size_t i = 0; leader != NULL && i < race->members.count; i++) {
+    for (size_t i = 0; i < race->members.count; i++) {
         struct text name = text_of(race->members.items[i]);
-        if (!text_is(name, leader) && text_skip(&name, member_settings[race->plan->elects].role) &&
-            readiness_of(&race->readiness, i) == MEMBER_IS_READY) {
-            return true;
+        if (text_skip(&name, member_settings[MEMBER_PROPOSER].role)) {
+            if (readiness_of(&race->readiness, i) != MEMBER_IS_READY) {
+                return false;
+            }
+            proposers++;
         }
     }
-    return false;
+    return race->old_leader != NULL && proposers > 1;
 }
 
 /* Appends a NET_PARTITION that separates the old leader from all other members. */
@@ -457,7 +461,7 @@ static void write_after_failover(struct race *race)
 static enum race_sequel choose_sequel(const struct race *race)
 {
     if (race->plan->elects == MEMBER_PROPOSER) {
-        return has_successor(race) ? SEQUEL_FAILOVER : SEQUEL_NONE;
+        return can_stage_failover(race) ? SEQUEL_FAILOVER : SEQUEL_NONE;
     }
     if (!race->was_reversed) {
         return SEQUEL_NONE;

@@ -214,7 +214,7 @@ class Composition:
             status, output = self.compose(*up)
 
         if not check(
-            f"docker compose up --build: all {len(self.containers)} containers become healthy",
+            "docker compose up --build: all containers become healthy",
             status == 0 and all(self.is_healthy(container) for container in self.containers),
             output[-4000:],
         ):

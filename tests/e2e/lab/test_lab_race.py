@@ -275,7 +275,7 @@ def long_paxos_survives_the_kill_that_its_demo_proposes():
         (pid,) = (event["pid"] for event in folder.events("start") if event["node"] == leader)
         next(member for member in cluster.all() if member.process.pid == pid).kill()
         screen = folder.race("paxos", learners, PROPOSERS=addresses)
-        assert screen.shows_lesson("paxos"), screen
+        assert screen.fits() and screen.shows_agreement() and "partition" not in screen.text, screen
         assert screen.words.endswith(f"compose start {leader} The next part: cd ../parte5-chat"), screen
 
 
