@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The services demo, prompt, compare and guide of the Compose projects, against real processes without Docker."""
+"""The Compose services demo, prompt, compare and guide, against real processes without Docker."""
 
 import contextlib
 import hashlib
