@@ -184,7 +184,7 @@ class Room(contextlib.ExitStack):
         return {path: os.path.getsize(path) for path in self.logs}
 
     def logged_since(self, sizes):
-        """What the members have logged since log_sizes returned these sizes, and the writers' last answers."""
+        """What the members have logged since their logs had these sizes, and the writers' last answers."""
         parts = (Path(path).read_bytes()[sizes.get(path, 0) :] for path in self.logs)
         answers = [machine.writer.last_answer for machine in self.machines if machine.writer]
         return b"".join(parts).decode(errors="replace") + "".join(answers)

@@ -20,7 +20,8 @@ class System:
     greeting = ()  # what a client types before its first write
     needs_first_machine = True
     has_data = True
-    many_writes = 70_000  # more than the largest window: 65,536 ids
+    many_writes = 70_000  # more than every window, except the 1,048,576 ids that Paxos remembers
+    far_behind = 12_000  # more than Parte 3 or Parte 4 keeps in its history
 
     def read_page(self, heading):
         exports, first, (*second, client), *_ = page_commands(heading)
@@ -58,7 +59,7 @@ class Part(System):
 
 class Paxos(System):
     name = "paxos"
-    many_writes = 100_000  # only the simulation exceeds the 1,048,576 ids that Paxos remembers
+    far_behind = 100_000
 
     def __init__(self):
         self.read_page("Paxos")

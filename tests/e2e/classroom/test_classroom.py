@@ -125,7 +125,7 @@ def can_fall_behind(system, index):
 def long_a_machine_returns_far_behind_over_a_slow_link(room, machine):
     with machine.asleep():
         wait_for_writes(room.others(machine))
-        room.write_burst(room.others(machine)[0], room.system.many_writes)
+        room.write_burst(room.others(machine)[0], room.system.far_behind)
         machine.limit_rate("100mbit")
     check(room, "far behind", machine)
 
