@@ -30,7 +30,6 @@ struct demo_run {
     enum demo_stage stage;
     bool own_broker;    /* the run kills RabbitMQ, so it needs a private one */
     enum promise drill; /* the cell that the run fills, if it is a drill */
-    bool is_spare;      /* it runs only if the drill before it has missed an expected violation */
     enum { CHILD_WAITS, CHILD_RUNS, CHILD_ENDED } state;
     unsigned attempts;
     struct child child;

@@ -352,8 +352,8 @@ def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
         assert re.search(r"Not measured: parte1 \(survives a node\)\. .* too slow \(load \d+,", words), words
 
 
-def long_only_a_counterexample_ends_the_drills_early():
-    wrappers = {(1, 0): '#!/bin/sh\nexec "{program}" "$@"\n', (0, 3): SLOW_READER}
+def long_all_three_drills_run_whatever_the_first_shows():
+    wrappers = {(3, 0): '#!/bin/sh\nexec "{program}" "$@"\n', (0, 3): SLOW_READER}
     for expected, script in wrappers.items():
         script = script.format(program=program("parte1"))
         _, words = demo_of_mock("parte1", script, "--json", size="--seeds=1")
