@@ -41,6 +41,7 @@ PARTE4 = "parte4-leader/README.md"
 PAXOS = "paxos/README.md"
 CHAT = "parte5-chat/README.md"
 LOST_LINK = '"event":"(disconnect|unreachable)"'
+NO_ANSWER = "no answer"  # from a client; on a volume, a follower has no link that it could lose
 
 # ---- the network ----
 
@@ -80,12 +81,13 @@ FOREIGN_VOLUME = Excuse("parte5-chat/operating.md", "wait for that volume", "ano
 # Patterns for "SYSTEM MACHINE FAULT". The first match applies.
 EXCUSES = {
     "paxos-three ? firewall": CLOSED_LEARNER,
-    "chat-lease 1 firewall": CLOSED_FIRST._replace(logged="broker"),  # only a leader or a client notices
+    "chat-lease 1 firewall": CLOSED_FIRST._replace(logged=NO_ANSWER),
     "* 1 firewall": CLOSED_FIRST,
     "paxos 2 firewall": CLOSED_LEARNER,
     "chat 2 firewall": CLOSED_SERVER,
     "chat-majority ? firewall": CLOSED_SERVER,
     "paxos-three ? new address": MOVED_MEMBER,
+    "chat-lease 1 new address": MOVED_FIRST._replace(logged=NO_ANSWER),
     "* 1 new address": MOVED_FIRST,
     "paxos 2 new address": MOVED_MEMBER,
     "chat 2 new address": MOVED_MEMBER,
