@@ -664,7 +664,7 @@ def test_a_chat_without_a_proxy_still_starts():
         chat.proxy.kill()
         server = chat.start_server(1)
         create_ana_and_geral(client)
-        assert any("the proxy does not say" in event.get("message", "") for event in server.events("connect"))
+        assert any("has not reported" in event.get("message", "") for event in server.events("connect"))
 
 
 def test_servers_on_a_volume_need_no_list_of_servers():

@@ -420,7 +420,7 @@ def test_runs_share_a_kept_broker_but_not_a_virtual_host():
             # Another machine that shares the home folder must not stop this broker.
             if succeeds("unshare", "--net", "true"):
                 stop = ["unshare", "--net", program("lab"), "broker", "--stop"]
-                assert b"No kept" in subprocess.check_output(stop, env=os.environ | settings)
+                assert b"No RabbitMQ" in subprocess.check_output(stop, env=os.environ | settings)
             assert "has stopped" in lab("broker", "--stop", **settings)[1] and not os.path.exists(kept)
             assert second.wait(LIMIT) == 2
         wait_until(lambda: not alive(cache), "the end of the keeper and of RabbitMQ")

@@ -483,10 +483,10 @@ def test_a_bad_message_is_ignored():
 def test_a_bad_start_names_its_cause():
     for command, settings, words in (
         ("parte1-short", {"LAG_MS": "3s"}, "LAG_MS must be a whole number"),
-        ("parte1-short", {"NODE_ID": "a b"}, "NODE_ID: it may have"),
+        ("parte1-short", {"NODE_ID": "a b"}, "NODE_ID: it must have"),
         ("parte1-short", {"MULTICAST_GROUP": "10.0.0.1"}, "cannot join MULTICAST_GROUP"),
         ("parte1-short", {"MULTICAST_INTERFACE": ""}, "set MULTICAST_INTERFACE=lo"),
-        ("parte1-short", {"MULTICAST_INTERFACE": "eth9"}, "MULTICAST_INTERFACE: no interface"),
+        ("parte1-short", {"MULTICAST_INTERFACE": "eth9"}, "MULTICAST_INTERFACE: no active interface"),
         ("parte1-short", {"LOG_FILE": "/no/folder"}, "/no/folder: No such file"),
         ("parte2-short", {"AMQP_URL": "localhost"}, "AMQP_URL: it must be"),
         ("parte2-short", {}, "No broker answers at 127.0.0.1:5672"),
