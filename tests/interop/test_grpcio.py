@@ -90,7 +90,7 @@ def test_grpcio_gets_the_right_status():
             ("Get", b'{"key":"100% \\u0001"}', "INVALID_ARGUMENT", "control character"),
             ("Set", '{"key":"x","value":1,"message_uuid":"100% é"}'.encode(), "INVALID_ARGUMENT", "100% é"),
             ("Get", b"x" * (1024 * 1024 + 1), "RESOURCE_EXHAUSTED", "1048577 bytes"),
-            ("Get", b"x" * (20 * 1024 * 1024), "RESOURCE_EXHAUSTED", "at most 1048576"),
+            ("Get", b"x" * (20 * 1024 * 1024), "RESOURCE_EXHAUSTED", "the limit is 1048576"),
         ]:
             code, details = refusal(method(channel, name), request)
             assert code == status and words in details, (name, request[:60], code, details)
