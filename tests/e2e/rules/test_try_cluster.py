@@ -177,6 +177,10 @@ def long_every_seed_finds_each_bug():
             for number, name in variants(simulation):
                 missed[name] = surprising_seeds(search, 1, number)
     print(f"# {len(missed)} bugs")
+
+    # This bug needs a kind of partition that only tests/sim/test_chat_rules.c causes, which finds it.
+    known_miss = missed.pop("CHAT_RECORDS_IDLE")
+    assert known_miss, "lab try now finds CHAT_RECORDS_IDLE: it is no longer a known miss"
     assert not any(missed.values()), {bug: seeds for bug, seeds in missed.items() if seeds}
 
 
