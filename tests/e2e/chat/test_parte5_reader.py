@@ -181,7 +181,9 @@ def long_a_client_that_was_offline_catches_up_over_a_slow_link():
         with laptop.offline():
             script = "login ana\n" + "".join(f"pub sala {text}" for text in posts)
             desk.start("build/parte5 client").communicate(script, 5 * LIMIT)
-            wait_until(lambda: not laptop.run("ss", "-Htn", "state", "established"), "the connections end")
+            wait_until(
+                lambda: not laptop.execute("ss", "-Htn", "state", "established"), "the connections end"
+            )
             laptop.limit_rate("1mbit")
         wait_until(lambda: len(shown) >= 3 + len(posts), lambda: len(shown))
         assert shown[3:] == [f"[sala] ana: {text}" for text in posts]
