@@ -62,7 +62,7 @@ struct text piece_cut(struct text snapshot, size_t at);
 
 #define SUMMARY_UNKNOWN (-1)
 
-/* What the epoch and the last number do not tell about a store. A member may be SUMMARY_UNKNOWN. */
+/* Distinguishes stores that have the same epoch and last number. Each field may be SUMMARY_UNKNOWN. */
 struct store_summary {
     int64_t skipped; /* Parte 3: how many commands the store lacks */
     int64_t digest;  /* a checksum: over the skipped gaps in Parte 3, and over the updates' ids in Parte 4 */

@@ -16,7 +16,7 @@
 
 #define RACE_ANSWERS "clients.txt" /* in the folder `out` */
 
-/* What happens to the third write. */
+/* The situation that the lab stages for the third write. */
 enum race_sequel {
     SEQUEL_NONE,     /* there is no third write */
     SEQUEL_LOSS,     /* the network loses its packet for the last replica */

@@ -62,7 +62,7 @@ struct reader {
     bool lacks_history; /* the server has refused a fetch since the last reader_start */
 };
 
-/* What the client must show. Initialise with zeros, and free `posts`. */
+/* The posts that the client prints next. Initialise with zeros, and free `posts`. */
 struct reader_output {
     size_t skipped;    /* the number of posts that are left out before these */
     bool skipped_more; /* further posts may be left out, which were not counted */

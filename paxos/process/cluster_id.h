@@ -15,7 +15,7 @@
 
 struct paxos_process;
 
-/* What a member has found on its disk. */
+/* Describes a member's stored data, which cluster_id_check compares with the acceptors' answers. */
 struct cluster_claim {
     bool has_data;
     const struct membership *members; /* an acceptor's list, not copied; NULL for other roles */

@@ -41,7 +41,7 @@ def test_our_client_runs_each_command_in_both_encodings():
             assert "json" not in shown  # lines after quit are ignored
 
         shown, status = typed(
-            chat, "pub x y", "fly", "login", "login a/b", "login ana", "pub nowhere x", "msg nobody x"
+            chat, "pub x y", "fly", "login", "login a/b", "login ana", "pub nowhere x", "msg eva x"
         )
         assert status == 1, shown
         assert shown == [
@@ -51,7 +51,7 @@ def test_our_client_runs_each_command_in_both_encodings():
             "refused: user: holds a path separator",
             "OK",
             "refused: channel nowhere does not exist",
-            "refused: user nobody does not exist",
+            "refused: user eva does not exist",
         ], shown
 
 
