@@ -286,10 +286,18 @@ def test_a_check_needs_the_users_token_and_a_new_login_fetches_what_was_missed()
 def test_a_join_and_a_publication_name_the_previous_post():
     with started() as (chat, client), chat.subscriber("geral") as subscriber:
         assert client.ask("login", user="bia")["after_id"] == NO_POST
-        wait_until(lambda: post(client, "hello") or subscriber.socket.poll(50), "a publication")
-        publication = msgpack.unpackb(subscriber.socket.recv_multipart()[1])["data"]
+
+        def next_hello():
+            """A new subscriber may miss a post, or get an earlier one that was still on its way."""
+            post(client, "hello")
+            if not subscriber.socket.poll(50):
+                return None
+            data = msgpack.unpackb(subscriber.socket.recv_multipart()[1])["data"]
+            return data if data["message"] == "hello" else None
+
+        publication = wait_until(next_hello, "a publication")
         ids = [item["request_id"] for item in client.ask("history", channel="geral", limit=1000)["messages"]]
-        assert publication["after_id"] == ids[ids.index(publication["request_id"]) - 1]
+        assert publication["after_id"] == ids[ids.index(publication["request_id"]) - 1], (publication, ids)
         assert client.ask("subscribe", user="bia", channel="geral")["after_id"] == ids[-1]
         assert texts(client.ask("history", channel="geral", after_id=ids[-2])) == ["hello"]
 
