@@ -192,4 +192,5 @@ def test_each_excuse_quotes_its_page():
 
 
 if __name__ == "__main__":
-    main(sys.modules[__name__], shares=4)
+    # Each cell is a whole group. More than ten at a time would starve the other long tests on two cores.
+    main(sys.modules[__name__], shares=2)
