@@ -356,7 +356,9 @@ static void conclude(const struct judging *judging, const struct read_check *che
     }
     if (shown != NULL) {
         buffer_add_format(&verdict->finding,
-                          _("%zu of %zu keys: no order of the operations explains what was read"),
+                          ngettext("%zu of %zu key: no order of the operations explains what was read",
+                                   "%zu of %zu keys: no order of the operations explains what was read",
+                                   check->key_count),
                           (size_t)verdict->count, check->key_count);
         explain_wrong_read(verdict, shown);
     } else if (check->valueless > 0) {
@@ -372,7 +374,9 @@ static void conclude(const struct judging *judging, const struct read_check *che
         verdict->outcome = OUTCOME_UNKNOWN;
         buffer_add_format(
             &verdict->finding,
-            _("the search gave up on %zu of %zu keys, %.*s among them: too many orders are possible"),
+            ngettext("the search gave up on %zu of %zu key, %.*s: too many orders are possible",
+                     "the search gave up on %zu of %zu keys, %.*s among them: too many orders are possible",
+                     check->key_count),
             undecided_count, check->key_count, (int)key.length, key.bytes);
     } else {
         verdict_count(verdict, check->reads, "the one read fits an order of the operations on its key",

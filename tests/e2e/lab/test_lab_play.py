@@ -85,6 +85,24 @@ def test_a_terminal_has_a_prompt_for_each_node_and_ctrl_c_stops_all():
         assert lab("compare", folder, "--expect", "no_creation")[0] == 0
 
 
+def test_compare_fits_on_one_screen_unless_it_is_asked_for_all():
+    with (
+        scratch_folder() as folder,
+        Terminal(80, 24, program("lab"), "play", "parte1", "--out", folder) as terminal,
+    ):
+        wait_until(lambda: "node1>" in str(terminal.screen()), terminal.screen)
+        for line in "hold", "node1 SET x 1", "node2 SET x 2", "let x=2 to node3", "let all", "compare":
+            terminal.tmux("send-keys", line, "Enter")
+        wait_until(lambda: "Type compare --all" in str(terminal.screen()), terminal.screen)
+        assert "✗ total order" in str(terminal.screen()), terminal.screen()
+        assert "Keys that end differently" not in str(terminal.all())
+
+        terminal.tmux("send-keys", "compare --all", "Enter")
+        wait_until(lambda: "Keys that end differently" in str(terminal.all()), terminal.screen)
+        terminal.tmux("send-keys", "C-c")
+        terminal.wait()
+
+
 def test_members_are_killed_paused_and_cut_off_and_mistakes_are_explained():
     with playing("parte3", "--wait", AMQP_URL=shared_broker().url) as play:
         for line, answer in (
