@@ -29,8 +29,8 @@ struct loss {
     int64_t first, last;
 };
 
-/* Adds an update to `loss` if the store lacks it. That is unknown for an update before the store's oldest id.
- */
+/* Adds an update to `loss` if the store lacks it. That is unknown for an update before the store's
+ * oldest id. */
 static void check_update(const struct replica *replica, const struct uuid *id, int64_t seq, struct loss *loss)
 {
     int64_t oldest_seq = replica->applied_seq + 1;

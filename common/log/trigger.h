@@ -1,8 +1,8 @@
 /* The debug event `trigger`: why a rule acts, where the other log lines do not show it.
  *
  * The lab counts the hops of a command along its causes. It takes a node's last `receive` for the cause of
- * what the node does next, unless a `trigger` names another one. The parts' own rules never need that line.
- */
+ * what the node does next, unless a `trigger` names another one. The parts' own rules never need
+ * that line. */
 #ifndef ORDEM_TRIGGER_H
 #define ORDEM_TRIGGER_H
 

@@ -379,8 +379,8 @@ static void write_at_follower(struct race *race)
 
 /* ---- a failover ---- */
 
-/* If the user has killed a proposer, the race has shown a real failover. A staged one would bury its lines.
- */
+/* If the user has killed a proposer, the race has shown a real failover. A staged one would bury
+ * its lines. */
 static bool can_stage_failover(const struct race *race)
 {
     unsigned proposers = 0;

@@ -81,8 +81,8 @@ static bool handles_command_after(const struct history *history, const struct pr
 }
 
 /* The group still runs if some node has started, and has neither stopped nor crashed. If other nodes have
- * stopped, this node must have handled a command after the last stop. Otherwise its log was only truncated.
- */
+ * stopped, this node must have handled a command after the last stop. Otherwise its log was
+ * only truncated. */
 static bool is_running(const struct history *history)
 {
     int64_t stopped_us = INT64_MIN;

@@ -13,8 +13,8 @@ static bool is_write(const struct history *history, const struct operation *oper
     return !command_only_reads(history, operation->command);
 }
 
-/* A node may acknowledge a write as soon as the broker has it. The write is served once a replica applies it.
- */
+/* A node may acknowledge a write as soon as the broker has it. The write is served once a replica
+ * applies it. */
 static bool is_served(const struct judging *judging, const struct operation *operation)
 {
     const struct history *history = judging->history;
@@ -50,8 +50,8 @@ static int64_t find_last_service_us(const struct judging *judging)
     return last_us;
 }
 
-/* Returns the first time after `from_us` at which a client began a request in vain or gave up, or INT64_MAX.
- */
+/* Returns the first time after `from_us` at which a client began a request in vain or gave up,
+ * or INT64_MAX. */
 static int64_t find_next_failure_us(const struct judging *judging, int64_t from_us)
 {
     const struct history *history = judging->history;

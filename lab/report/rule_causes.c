@@ -7,8 +7,8 @@
 /* ---- the send of each receipt ---- */
 
 /* Only its content identifies a message, and a rule may send or relay the same content several times. A
- * node's first receipt of that content then belongs to the first send, its second to the second, and so on.
- */
+ * node's first receipt of that content then belongs to the first send, its second to the second, and
+ * so on. */
 struct sends {
     struct names contents;
     uint32_t *first; /* by content: its earliest send */

@@ -252,8 +252,7 @@ static const char *guess_mistake(struct text body)
     }
     if (body.bytes[0] == '\'' || (body.bytes[0] == '{' && !text_contains(body, text_of("\"")))) {
         return "JSON needs double quotes, and Windows shells remove them: save the body in a file, and "
-               "send "
-               "it with curl.exe -d '@FILE'";
+               "send it with curl.exe -d '@FILE'";
     }
     bool is_form = body.bytes[0] != '{' && text_contains(body, text_of("="));
     return is_form ? "the body is a form, and must be JSON" : NULL;

@@ -236,8 +236,8 @@ void client_reads_send(struct proposer_process *proposer, const struct paxos_act
             continue;
         }
         DL_DELETE(proposer->reads.unconfirmed, read);
-        if (read->resource.bytes ==
-            NULL) { /* a PRINT may be refused, and must not take other reads with it */
+        /* A PRINT may be refused, and must not take other reads with it. */
+        if (read->resource.bytes == NULL) {
             send_alone(proposer, read, action->instance);
             continue;
         }

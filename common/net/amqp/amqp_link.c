@@ -170,12 +170,12 @@ static void log_disconnect(struct amqp_client *client, const char *reason, bool 
     }
 }
 
-/* `reason` is NULL after a connect. */
 static bool is_loopback(const char *address)
 {
     return strncmp(address, "127.", strlen("127.")) == 0 || strcmp(address, "::1") == 0;
 }
 
+/* `reason` is NULL after a connect. */
 static void report_state(struct amqp_client *client, const char *reason)
 {
     struct amqp_link *link = client->link;

@@ -480,8 +480,8 @@ static bool makes_progress(void)
     return sim.calls.ok > ok && has_reached_all(index);
 }
 
-/* In a quarter of the runs node3 stays dead. In another quarter it keeps its connections, but never answers.
- */
+/* In a quarter of the runs node3 stays dead. In another quarter it keeps its connections, but
+ * never answers. */
 static void begin_lasting_fault(void)
 {
     struct sim_process *last = &sim.processes[SIM_NODES - 1];

@@ -172,8 +172,8 @@ void clients_drop(const struct sim_process *process);
 /* Sends PRINT to the running nodes, and compares their answers. */
 bool clients_see_equal_stores(void);
 
-/* Sends PRINT to a node. True if its store has all acknowledged commands from the one with index `first` on.
- */
+/* Sends PRINT to a node. True if its store has all acknowledged commands from the one with index
+ * `first` on. */
 bool clients_see_commands(struct sim_process *node, unsigned first);
 
 /* ---- inside.c ---- */
