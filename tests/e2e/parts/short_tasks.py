@@ -117,8 +117,9 @@ def posts_in_history(group):
 
 
 def all_servers_restart(group):
-    servers, _ = start_chat(group, 1, 2)
+    servers, ana = start_chat(group, 1, 2)
     servers[0].wait_for_text("publish  #1")
+    ana.kill()  # a client that has no answer yet would repeat its post to the restarted servers
     for server in servers:
         server.kill()
     for name in ("server1", "server2"):
