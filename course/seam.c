@@ -111,6 +111,11 @@ bool course_names_exercise(char *const *words, int count)
     return exercise_exists(words[0]);
 }
 
+bool course_is_available(void)
+{
+    return true;
+}
+
 int course_provide(char **argv, struct error *error)
 {
     (void)argv;

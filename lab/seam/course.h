@@ -30,6 +30,9 @@ void course_print_help(const char *command);
 /* True if the first of these words names an exercise. */
 bool course_names_exercise(char *const *words, int count);
 
+/* True if this program has the course, or can build it. */
+bool course_is_available(void);
+
 /* Returns 0 if this program has the course. Otherwise it builds a lab that has it, and replaces this process
  * by that lab, with the same command. Errors: ERROR_CONFIG, ERROR_PROCESS. */
 int course_provide(char **argv, struct error *error);

@@ -63,6 +63,14 @@ bool course_takes(int argc, char **argv)
 
 /* ---- building it ---- */
 
+bool course_is_available(void)
+{
+    char top[PATH_MAX];
+    struct error ignored;
+
+    return find_sources_with_course(top) && !program_is_missing_in_image(_("exercises"), &ignored);
+}
+
 /* The lock keeps two commands from building at once. A file system without locks is no error. */
 static bool build_whole_lab(const char *top)
 {

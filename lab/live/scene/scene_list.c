@@ -125,7 +125,7 @@ static bool find_bundled(const char *name, char path[PATH_MAX])
     return false;
 }
 
-/* Does nothing if no scene has that name, or if the list has it already. */
+/* Does nothing if no scene has that name, if the list has it already, or if this lab cannot play it. */
 static bool add_bundled_scene(struct scene_list *list, const char *name)
 {
     char path[PATH_MAX];
@@ -138,7 +138,11 @@ static bool add_bundled_scene(struct scene_list *list, const char *name)
             return true;
         }
     }
-    return add_file(list, path);
+    bool is_valid = add_file(list, path);
+    if (is_valid && scene_is_exercise(&list->items[list->count - 1]) && !course_is_available()) {
+        scene_free(&list->items[--list->count]);
+    }
+    return is_valid;
 }
 
 static bool add_rest_of_folder(struct scene_list *list, const char *folder)

@@ -84,6 +84,16 @@ def test_a_scene_of_an_exercise_builds_the_course():
         assert "Building" in succeeds(folder, "build/lab live --play scenes/bully.scene")
 
 
+def test_an_image_without_the_course_offers_only_the_scenes_of_the_parts():
+    with copy_with_the_lab_of_the_demo() as folder:
+        for scene in Path(folder, "scenes").glob("*.scene"):  # one is enough
+            if scene.stem != "1-two-writers":
+                scene.unlink()
+        succeeds(folder, "build/lab live --play", ORDEM_IMAGE="the large image")
+        status, output = type_in(folder, "build/lab live --play bully", ORDEM_IMAGE="the large image")
+        assert status == 2 and "the large image" in output, output
+
+
 def test_a_built_clone_loses_the_course_with_its_folders():
     with copied_repository() as folder:
         delete_the_course(folder)
