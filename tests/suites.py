@@ -5,6 +5,7 @@ can mark it:
 
     # Tier: edit                a test_… function also runs in `make test`
     # Tier: submission          a long_… function also runs in `.ci/run`
+    # Alone: REASON             the test runs after the others, with no other test beside it
     # No sanitizer: REASON      the test runs only with the plain build
     # ThreadSanitizer: REASON   the test also runs under that sanitizer
 

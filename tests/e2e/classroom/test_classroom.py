@@ -121,6 +121,7 @@ def can_fall_behind(system, index):
     return index > 0 or not system.needs_first_machine
 
 
+# Alone: its bursts fill two cores, and a starved member misses its heartbeats.
 @for_each_machine(can_fall_behind, at_a_time=2)
 def long_a_machine_returns_far_behind_over_a_slow_link(room, machine):
     with machine.asleep():
@@ -161,6 +162,7 @@ def long_a_machine_joins_with_the_data_of_another_group(room, machine):
         restart_without_data(room, machine)  # as the member advises
 
 
+# Alone: its bursts fill two cores, and a starved member misses its heartbeats.
 @for_each_machine(lambda system, index: index == 0, at_a_time=2)
 def long_all_restart_in_another_order_after_many_writes(room, machine):
     room.write_burst(machine, room.system.many_writes)

@@ -272,6 +272,15 @@ def test_the_last_lines_name_the_five_most_expensive_tests():
     assert "most expensive" in lines[-7] and lines[-6].endswith(" costs.py: dear"), lines
 
 
+def test_a_test_with_the_mark_alone_starts_after_the_others_have_ended():
+    programs = {
+        "first.py": "# Alone: it is busy\ndef test_busy(): assert not first_time('end')\ndef test_it(): pass",
+        "second.py": "def test_slow(): import time; time.sleep(1); assert first_time('end')",
+    }
+    lines = run(programs)[1]
+    assert lines[-1] == "3 passed, 0 failed", lines
+
+
 def test_a_file_may_be_divided_among_processes():
     tests = "".join(
         f"def test_{name}(): assert 'PID' not in os.environ; os.environ['PID'] = '1'\n" for name in "abc"
