@@ -362,7 +362,7 @@ def test_leader_names_the_place_for_writes_as_in_a_scene():
 
 def long_a_follower_names_the_way_to_the_leader():
     with playing("parte4", AMQP_URL=shared_broker().url) as play:
-        address = expect(play, "members", r"node1 +(\S+)")[1]
+        address = expect(play, "members", r"(?m)^node1 +(\S+:\d+) +leader$")[1]
         expect(play, "node2 SET x 1", "type leader SET x 1")
 
         def names_address():  # the follower may not have heard the leader's announcement yet
