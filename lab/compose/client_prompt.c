@@ -67,7 +67,7 @@ static int add_arguments(struct arguments *words, const struct part_plan *plan, 
 {
     const char *node = given[0] != NULL && given[0][0] != '-' ? given[0] : NULL;
 
-    if (node != NULL && plan->users == USERS_HTTP && text_is_one_of(text_of(node), PAXOS_COMMANDS)) {
+    if (node != NULL && part_is_paxos(plan) && text_is_one_of(text_of(node), PAXOS_COMMANDS)) {
         arguments_add(words, (const char *const *)given);
         return 0;
     }

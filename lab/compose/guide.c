@@ -62,7 +62,7 @@ static bool is_group_ready(const struct guide *guide)
 static bool has_settled(const struct guide *guide)
 {
     const struct readiness *group = &guide->readiness;
-    bool corrects_clocks = guide->plan->users == USERS_ZMQ && !guide->plan->shares;
+    bool corrects_clocks = part_is_chat(guide->plan) && !guide->plan->shares;
     bool is_quiet = clock_wall_us() >= group->printed_us + QUIET_US;
 
     return is_quiet && (group->has_set_clocks || !corrects_clocks);

@@ -53,17 +53,12 @@ static void print_finding(const struct page *page, enum outcome outcome, const c
     fputc('\n', page->out);
 }
 
-static bool is_chat(const struct part_plan *plan)
-{
-    return plan->users == USERS_ZMQ;
-}
-
 void race_screen_begin(const struct part_plan *plan)
 {
     const struct page page = open_page();
 
     print_sentence(&page, STYLE_STRONG,
-                   STRING_OF("%s: %s", plan->name, is_chat(plan) ? _("a chat") : _(plan->title)));
+                   STRING_OF("%s: %s", plan->name, part_is_chat(plan) ? _("a chat") : _(plan->title)));
     fflush(page.out);
 }
 
@@ -89,7 +84,8 @@ static void print_replicas(const struct screen *screen,
 static void add_name(struct column *column, const struct screen *screen, const struct tally_replica *replica)
 {
     const char *leader = readiness_leader(&screen->race->readiness);
-    bool is_primary = is_chat(screen->race->plan) && leader != NULL && strcmp(leader, replica->name) == 0;
+    bool is_primary =
+        part_is_chat(screen->race->plan) && leader != NULL && strcmp(leader, replica->name) == 0;
 
     column_add(column, STYLE_FAINT,
                text_of(is_primary ? STRING_OF(_("%s (primary)"), leader) : replica->name));
@@ -165,7 +161,7 @@ static void print_finding_of_race(const struct page *page, const struct race *ra
     } else if (tally->replica_count == 1) {
         print_finding(page, OUTCOME_UNKNOWN,
                       _("only one replica is running, so there is nothing to compare"));
-    } else if (is_chat(race->plan)) {
+    } else if (part_is_chat(race->plan)) {
         print_finding(page, OUTCOME_HOLDS, _("the replicas agree: the backups copy the primary's order"));
     } else if (race->was_reversed && last->has_held_back) {
         print_finding(page, OUTCOME_HOLDS,
@@ -201,7 +197,7 @@ static void print_senders(const struct page *page, const struct race *race)
 
 static void print_race(const struct screen *screen)
 {
-    if (is_chat(screen->race->plan)) {
+    if (part_is_chat(screen->race->plan)) {
         print_sentence(&screen->page, STYLE_PLAIN, _("Two users post A and B in the channel demo at once."));
         print_replicas(screen, add_name);
         print_replicas(screen, add_posts);
@@ -329,7 +325,7 @@ static bool is_violated(const struct judgement *judgement, enum guarantee guaran
 static bool is_broken_promise(const struct part_plan *plan, const struct judgement *judgement,
                               enum guarantee guarantee)
 {
-    return (is_chat(plan) || part_promises(plan, guarantee)) && is_violated(judgement, guarantee);
+    return (part_is_chat(plan) || part_promises(plan, guarantee)) && is_violated(judgement, guarantee);
 }
 
 /* Returns a violated guarantee that the part promises, or GUARANTEE_COUNT. Total order comes first: it is the

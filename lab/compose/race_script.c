@@ -460,7 +460,7 @@ static void write_after_failover(struct race *race)
 
 static enum race_sequel choose_sequel(const struct race *race)
 {
-    if (race->plan->elects == MEMBER_PROPOSER) {
+    if (part_is_paxos(race->plan)) {
         return can_stage_failover(race) ? SEQUEL_FAILOVER : SEQUEL_NONE;
     }
     if (!race->was_reversed) {

@@ -42,7 +42,7 @@ static int start_client(struct writer *writer, uv_loop_t *loop, const struct wri
                         struct error *error)
 {
     const char *name = STRING_OF("demo-%c", 'a' + options->number);
-    bool is_chat = options->plan->users == USERS_ZMQ;
+    bool is_chat = part_is_chat(options->plan);
     struct environment environment = {0};
     const struct child_options child = {.environment = &environment,
                                         .output = options->answers,
@@ -83,7 +83,7 @@ int writer_open(struct writer *writer, uv_loop_t *loop, const struct writer_opti
 
 void writer_send(struct writer *writer, const char *key, const char *value)
 {
-    if (writer->plan->users == USERS_ZMQ) {
+    if (part_is_chat(writer->plan)) {
         type(writer, STRING_OF("pub " RACE_CHANNEL " %s", value));
     } else {
         type(writer, STRING_OF("SET %s %s", key, value));

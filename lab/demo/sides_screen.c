@@ -239,7 +239,7 @@ static void add_sum(struct column *column, const struct side *side)
         buffer_add_char(&sum, '?');
     } else if (side->plan->has_broker) {
         buffer_add_format(&sum, _("%s to the broker + %s from it"), sent, received);
-    } else if (side->plan->applies == MEMBER_LEARNER) {
+    } else if (part_is_paxos(side->plan)) {
         buffer_add_format(&sum, _("%s accepts + %s votes"), sent, received);
     } else {
         buffer_add_format(&sum, _("%s to each of %u nodes"), sent, size->nodes);

@@ -167,10 +167,10 @@ static enum transport transport_of(const struct part_plan *plan)
     if (plan == NULL) {
         return TRANSPORT_UNKNOWN;
     }
-    if (plan->users == USERS_HTTP) {
+    if (part_is_paxos(plan)) {
         return TRANSPORT_PAXOS;
     }
-    if (plan->users == USERS_ZMQ) {
+    if (part_is_chat(plan)) {
         return TRANSPORT_CHAT;
     }
     return plan->has_broker ? TRANSPORT_BROKER : TRANSPORT_DATAGRAMS;

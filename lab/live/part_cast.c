@@ -330,7 +330,7 @@ static int start_group(struct cast *cast, struct error *error)
         return error->code;
     }
     /* Lengthen the time-out: during a hold, Paxos does not repeat a call that has timed out. */
-    if (scene_has_users(scene, USERS_HTTP)) {
+    if (scene_is_paxos(scene)) {
         environment_add(&group->environment, "TIMEOUT_MS=2000");
     }
     environment_add(&group->environment, "NET_TRACE=yes");
@@ -352,7 +352,7 @@ static bool open_part(struct cast *cast)
     cast->options.part = scene->plan->name;
     memcpy(cast->options.members, scene->members, sizeof scene->members);
     /* Paxos holds from the start, so that the scene decides which proposer leads. */
-    if (scene_has_users(scene, USERS_HTTP) && scene->count > 1 && scene->cues[1].verb == CUE_HOLD) {
+    if (scene_is_paxos(scene) && scene->count > 1 && scene->cues[1].verb == CUE_HOLD) {
         text_copy(group->hold, sizeof group->hold, text_of(scene->cues[1].text));
     }
     part->has_always_held = strcmp(group->hold, "all") == 0;

@@ -97,7 +97,7 @@ static bool release_acks(struct steering *steering)
 bool steering_hold(struct steering *steering, const char *kinds)
 {
     struct group *group = steering->group;
-    bool had_pings = group->plan->users == USERS_ZMQ && group->hold[0] == '\0';
+    bool had_pings = part_is_chat(group->plan) && group->hold[0] == '\0';
 
     text_copy(group->hold, sizeof group->hold, text_of(kinds));
     if (!steering_withdraw_order(steering) || !steering_wait_for_settings(steering)) {

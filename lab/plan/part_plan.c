@@ -27,7 +27,7 @@ const char *part_plan_folder(const struct part_plan *plan)
     if (plan->folder != NULL) {
         return plan->folder;
     }
-    return plan->applies == MEMBER_SERVER ? "parte5-chat" : "paxos";
+    return part_is_chat(plan) ? "parte5-chat" : "paxos";
 }
 
 /* A teacher's exercise may have a folder of the same name, such as ./paxos. */

@@ -121,6 +121,16 @@ const struct part_plan *part_plan_find(const char *name);
 /* True if the part with this name has one of these abilities (abilities.h). False for an unknown name. */
 bool part_has(struct text name, unsigned abilities);
 
+static inline bool part_is_chat(const struct part_plan *plan)
+{
+    return plan->applies == MEMBER_SERVER;
+}
+
+static inline bool part_is_paxos(const struct part_plan *plan)
+{
+    return plan->applies == MEMBER_LEARNER;
+}
+
 static inline bool part_plan_keeps(const struct part_plan *plan, enum promise promise)
 {
     return (plan->keeps & 1U << promise) != 0;

@@ -232,7 +232,7 @@ int failures_act(struct group *group, struct prompt *prompt, enum schedule_actio
     if (action == SCHEDULE_PARTITION) {
         show_partition(group, prompt);
     }
-    bool is_paxos = group->plan->users == USERS_HTTP;
+    bool is_paxos = part_is_paxos(group->plan);
     bool changes_network = action == SCHEDULE_PARTITION || action == SCHEDULE_HEAL;
     if (is_paxos && (changes_network || group_find(group, target)->kind == MEMBER_ACCEPTOR)) {
         show_majority(group, prompt);

@@ -53,7 +53,7 @@ static size_t count_seats(const struct group *group)
     if (has_nodes(group)) {
         return group->options->members[MEMBER_NODE];
     }
-    return group->plan->users == USERS_ZMQ ? CHAT_CLIENTS : 1;
+    return part_is_chat(group->plan) ? CHAT_CLIENTS : 1;
 }
 
 int seats_open(struct seats *seats, struct group *group, struct error *error)
@@ -81,7 +81,7 @@ int seats_open(struct seats *seats, struct group *group, struct error *error)
 
 struct seat *seats_find(const struct seats *seats, const struct part_plan *plan, struct text name)
 {
-    const char *leader = plan->users == USERS_HTTP ? plan->leader_alias : plan->first_alias;
+    const char *leader = part_is_paxos(plan) ? plan->leader_alias : plan->first_alias;
 
     if (leader != NULL && text_is_caseless(name, leader)) {
         return &seats->items[0];
@@ -194,7 +194,7 @@ static int type_at_patient_client(struct seat *seat, struct group *group, struct
 int seat_type(struct seat *seat, struct group *group, struct text line, struct error *error)
 {
     bool is_client = group->plan->users != USERS_TYPE;
-    bool has_login = group->plan->users == USERS_ZMQ;
+    bool has_login = part_is_chat(group->plan);
     struct child *reader = is_client ? &seat->client : &seat->member->child;
 
     if (seat->member != NULL && seat->member->exited) {

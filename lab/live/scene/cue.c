@@ -81,10 +81,10 @@ int cue_read_card(const struct scene *scene, struct text name, int *card, struct
 
 static const char *kinds_of(const struct scene *scene)
 {
-    if (scene_has_users(scene, USERS_HTTP)) {
+    if (scene_is_paxos(scene)) {
         return FAULTS_KINDS_PAXOS;
     }
-    return scene_has_users(scene, USERS_ZMQ) ? FAULTS_KINDS_CHAT : FAULTS_KINDS_STORE;
+    return scene_is_chat(scene) ? FAULTS_KINDS_CHAT : FAULTS_KINDS_STORE;
 }
 
 static int refuse_kind(const struct scene *scene, struct text word, struct error *error)
@@ -491,7 +491,7 @@ static int read_part_request(const struct scene *scene, struct text line, struct
 {
     struct text rest = line;
     struct text subject = typed_take_word(&rest);
-    bool is_chat = scene_has_users(scene, USERS_ZMQ);
+    bool is_chat = scene_is_chat(scene);
 
     /* "at" is a user's name, unless a server follows it. */
     if (is_chat && text_is_caseless(subject, "at")) {

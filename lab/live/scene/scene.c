@@ -43,7 +43,7 @@ bool scene_add_cards(struct scene *scene, const struct part_plan *plan, int most
     int count = 0;
 
     for (size_t i = 0; part_plan_member(plan, scene->members, i, &member); i++) {
-        if (plan->users == USERS_ZMQ && member.kind != MEMBER_SERVER) {
+        if (part_is_chat(plan) && member.kind != MEMBER_SERVER) {
             continue;
         }
         if (count == most) {
@@ -66,7 +66,7 @@ static int read_part(struct scene *scene, struct text rest, struct error *error)
     if (plan == NULL || plan->shares) {
         return error_set(error, ERROR_CONFIG, "a scene's part must be one of parte1 to parte5, or paxos");
     }
-    if (read_counts(scene, plan->users == USERS_HTTP, rest, error) != 0) {
+    if (read_counts(scene, part_is_paxos(plan), rest, error) != 0) {
         return error->code;
     }
     if (!scene_add_cards(scene, plan, PART_CARDS_MAX)) {

@@ -142,10 +142,14 @@ static inline bool scene_is_exercise(const struct scene *scene)
     return scene->plan == NULL;
 }
 
-/* True if the scene plays a part whose clients use that protocol. */
-static inline bool scene_has_users(const struct scene *scene, enum part_users users)
+static inline bool scene_is_chat(const struct scene *scene)
 {
-    return scene->plan != NULL && scene->plan->users == users;
+    return scene->plan != NULL && part_is_chat(scene->plan);
+}
+
+static inline bool scene_is_paxos(const struct scene *scene)
+{
+    return scene->plan != NULL && part_is_paxos(scene->plan);
 }
 
 static inline bool cue_moves_message(const struct cue *cue)

@@ -60,11 +60,11 @@ static bool add_part(struct scene_list *list, const struct part_plan *plan)
     struct buffer text = {0};
 
     buffer_add_format(&text, "title Free play | Modo livre\npart %s\nstep ", plan->name);
-    if (plan->users == USERS_ZMQ) {
+    if (part_is_chat(plan)) {
         buffer_add_string(
             &text, "W posts a message. H holds the copies. | W publica uma mensagem. H retém as cópias.\n"
                    "ana login\nbob login\nana create room\n");
-    } else if (plan->users == USERS_HTTP) {
+    } else if (part_is_paxos(plan)) {
         buffer_add_string(&text,
                           "W writes a value. T lets a proposer time out and ask for promises. | "
                           "W escreve um valor. T esgota o tempo de um proposer, que pede promessas.\nhold\n");
