@@ -1,4 +1,4 @@
-# Any lab command, on a machine that has only Docker (docs/install.md):
+# Any lab command, on a machine that has only Docker (docs/docker.md):
 #
 #   docker compose run --rm lab --help
 #   docker compose run --rm core --help      a smaller image, without the course

@@ -44,7 +44,7 @@ class Clone(Composition):
         super().__init__(folder, [])
 
     def type(self, line):
-        """Types a line of a page, or one that the lab suggested, as docs/install.md translates it."""
+        """Types a line of a page, or one that the lab suggested, as docs/docker.md translates it."""
         words = shlex.split(line.replace("docker compose run --rm lab", "build/lab"))
         start = words.index("build/lab")
         settings = [word for setting in words[:start] for word in ("-e", setting)]

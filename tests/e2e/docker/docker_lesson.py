@@ -139,10 +139,10 @@ SAVED_LOG = {
 
 
 def saved_log_is_judged(composition, name):
-    """The two lines of docs/install.md. The file must cause no build."""
+    """The two lines of docs/docker.md. The file must cause no build."""
     lines = ["docker compose logs > run.log", "docker compose run --rm compare run.log"]
     check(
-        "the page shows how to judge a saved log", "\n".join(lines) in (ROOT / "docs/install.md").read_text()
+        "the page shows how to judge a saved log", "\n".join(lines) in (ROOT / "docs/docker.md").read_text()
     )
     with Shell(composition.folder, " && ".join(lines)) as shell:
         wanted, words = SAVED_LOG[name]

@@ -331,7 +331,7 @@ def story():
             student.follow_readme("README.md")
             check("the README has a demo in Parte 1 and one in Parte 3", student.demos >= 2, student.demos)
             break_parte3(clone)  # "it runs your edits"
-            student.follow_section_on_docker("docs/install.md")
+            student.follow_section_on_docker("docs/docker.md")
             if HAS_COURSE:
                 student.follow_readme("course/README.md")
                 student.follow_section_on_docker("course/docs/grading.md")
