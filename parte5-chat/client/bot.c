@@ -26,32 +26,6 @@ struct bot {
     unsigned published;   /* the messages published since it chose the channel */
 };
 
-/* ---- the log ---- */
-
-static void log_invoke(struct bot *bot, const char *body)
-{
-    if (log_begin(&bot->process.log, LOG_INFO, "invoke")) {
-        log_id(&bot->process.log, "message_uuid", text_of(bot->session.request_id.text));
-        log_string(&bot->process.log, "sender_id", bot->name);
-        log_string(&bot->process.log, "command_type", change_type_name(CHANGE_PUBLISH));
-        log_string(&bot->process.log, "key", bot->channel);
-        log_string(&bot->process.log, "value", body);
-        log_end(&bot->process.log);
-    }
-}
-
-/* A refused message may still have taken effect in an earlier attempt. */
-static void log_complete(struct bot *bot, bool done)
-{
-    if (log_begin(&bot->process.log, LOG_INFO, "complete")) {
-        log_id(&bot->process.log, "message_uuid", text_of(bot->session.request_id.text));
-        log_string(&bot->process.log, "status", done ? "ok" : "unknown");
-        log_end(&bot->process.log);
-    }
-}
-
-/* ---- steps ---- */
-
 static void ask(struct bot *bot)
 {
     char body[64] = "";
@@ -71,7 +45,7 @@ static void ask(struct bot *bot)
     if (session_ask(&bot->session, &request, &error) != 0) {
         process_discard(&bot->process, &error, "itself"); /* the next tick retries */
     } else if (bot->step == SERVICE_PUBLISH) {
-        log_invoke(bot, body);
+        session_log_invoke(&bot->session, &request);
     }
 }
 
@@ -139,7 +113,7 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
     bool channel_exists = bot->step == SERVICE_CHANNEL && answer != NULL;
 
     if (bot->step == SERVICE_PUBLISH) {
-        log_complete(bot, answer != NULL && answer->status != STATUS_ERROR);
+        session_log_complete(session, answer != NULL && answer->status != STATUS_ERROR);
     }
     if (answer != NULL && (answer->status != STATUS_ERROR || channel_exists)) {
         bot->step = advance(bot, &answer->channels);

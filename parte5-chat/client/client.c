@@ -272,7 +272,13 @@ static void choose_request_id(struct chat_console *client, struct chat_message *
     request->request_id = client->write->request_id;
 }
 
-/* Remembers the current write from its first uncertain answer until its acknowledgement. */
+static bool is_write_unsettled(const struct chat_console *client)
+{
+    return find_unsettled(client, client->write) < client->unsettled.count;
+}
+
+/* Remembers the current write from its first uncertain answer until its acknowledgement. In the log, it stays
+ * open for that time. */
 static void settle_write(struct chat_console *client, bool done, bool possibly_done)
 {
     struct change_list *unsettled = &client->unsettled;
@@ -284,6 +290,9 @@ static void settle_write(struct chat_console *client, bool done, bool possibly_d
         change_unref(unsettled->items[index]);
         unsettled->items[index] = unsettled->items[--unsettled->count];
     }
+    if (!is_write_unsettled(client)) {
+        session_log_complete(&client->session, done);
+    }
 }
 
 static void send_request(struct chat_console *client, struct chat_message *request)
@@ -293,6 +302,8 @@ static void send_request(struct chat_console *client, struct chat_message *reque
     choose_request_id(client, request);
     if (session_ask(&client->session, request, &error) != 0) {
         refuse_line(client, error.words);
+    } else if (client->write != NULL && !is_write_unsettled(client)) {
+        session_log_invoke(&client->session, request);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/system/clock.h"
+#include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/foreign_refusal.h"
 #include "parte5-chat/wire/refusal.h"
 
@@ -153,6 +154,31 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     forget_request(session);
     update_token(session);
     session->on_answer(session, received);
+}
+
+/* ---- the log ---- */
+
+void session_log_invoke(struct chat_session *session, const struct chat_message *request)
+{
+    struct log *log = &session->process->log;
+    struct change write;
+
+    if (change_from_request(request, &write) && log_begin(log, LOG_INFO, "invoke")) {
+        process_log_write(log, &write);
+        log_end(log);
+    }
+}
+
+/* A refused write may still have taken effect in an earlier attempt. */
+void session_log_complete(struct chat_session *session, bool done)
+{
+    struct log *log = &session->process->log;
+
+    if (log_begin(log, LOG_INFO, "complete")) {
+        log_id(log, "message_uuid", text_of(session->request_id.text));
+        log_string(log, "status", done ? "ok" : "unknown");
+        log_end(log);
+    }
 }
 
 /* ---- opening and closing ---- */

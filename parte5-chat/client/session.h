@@ -41,6 +41,11 @@ void session_open(struct chat_session *session, struct chat_process *process);
  * one. ERROR_TOO_LONG. */
 int session_ask(struct chat_session *session, struct chat_message *request, struct error *error);
 
+/* Log the current write for the judge: its beginning, and its outcome. Call each at most once for one
+ * request id. */
+void session_log_invoke(struct chat_session *session, const struct chat_message *request);
+void session_log_complete(struct chat_session *session, bool done);
+
 void session_tick(struct chat_session *session, uint64_t now_ms);
 
 /* Call it after the loop has ended. */

@@ -118,6 +118,9 @@ bool process_receive(struct chat_process *process, enum chat_direction direction
  * logs nothing. */
 void process_trace_sent(struct chat_process *process, const struct chat_message *message, struct text bytes);
 
+/* Adds a client's write to the current event, without any password or private text. */
+void process_log_write(struct log *log, const struct change *change);
+
 /* ---- roles ---- */
 
 /* The entry points of the roles. Each returns the exit status. */
