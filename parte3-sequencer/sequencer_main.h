@@ -4,7 +4,7 @@
 
 #define SEQUENCER_NAME "sequencer" /* default of NODE_ID */
 
-/* The struct replica_group of this part. */
+/* The struct links_group of this part. */
 #define SEQUENCER_GROUP                                                                                      \
     {                                                                                                        \
         .variable = "ORDERED_EXCHANGE", .exchange = "kv3_ordered", .queue = "_ordered",                      \

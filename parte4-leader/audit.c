@@ -52,7 +52,7 @@ static void log_loss(struct replica *replica, struct loss loss)
     const char *numbers = loss.first == loss.last ? STRING_OF("number %lld", (long long)loss.first)
                                                   : STRING_OF("numbers %lld to %lld", (long long)loss.first,
                                                               (long long)loss.last);
-    log_say(&replica->log, LOG_ERROR, "recover",
+    log_say(&replica->shell.log, LOG_ERROR, "recover",
             "updates of an earlier leader are lost (%s), although clients may have got ok for them", numbers);
 }
 
@@ -122,25 +122,25 @@ static void check_claim(struct audit *audit)
     if (replica->applied_seq > audit->claimed_seq) {
         return; /* later updates have overtaken the announcement */
     }
-    if (replica->recovery.store.digest == audit->claimed_digest) {
+    if (replica->links.recovery.store.digest == audit->claimed_digest) {
         audit->verified_seq = audit->claimed_seq;
     } else {
-        recovery_dispute(&replica->recovery, audit->epoch, audit->claimed_seq);
+        recovery_dispute(&replica->links.recovery, audit->epoch, audit->claimed_seq);
     }
 }
 
 void audit_applied(struct audit *audit, const struct message *update)
 {
     forget_if_newest(audit, update);
-    add_to_digest(&audit->replica->recovery.store, update->message_uuid);
+    add_to_digest(&audit->replica->links.recovery.store, update->message_uuid);
     check_claim(audit);
 }
 
 /* A lagging node keeps the earlier claim. It would never reach one that each announcement moves on. */
 void audit_announcement(struct audit *audit, const struct recovery_note *note)
 {
-    bool has_digests =
-        note->store.digest != SUMMARY_UNKNOWN && audit->replica->recovery.store.digest != SUMMARY_UNKNOWN;
+    bool has_digests = note->store.digest != SUMMARY_UNKNOWN &&
+                       audit->replica->links.recovery.store.digest != SUMMARY_UNKNOWN;
     bool has_earlier_claim = audit->has_claim && audit->claimed_seq < note->seq;
 
     if (has_digests && note->epoch == audit->epoch && !has_earlier_claim) {
@@ -158,7 +158,7 @@ static void begin_state(struct audit *audit, int64_t epoch, int64_t digest)
     audit->epoch = epoch;
     audit->has_claim = false;
     audit->verified_seq = 0;
-    audit->replica->recovery.store.digest = digest;
+    audit->replica->links.recovery.store.digest = digest;
 }
 
 /* The log needs no digest, because followers copy the leader's with the state of each new epoch. */
@@ -170,7 +170,7 @@ void audit_own_state(struct audit *audit, int64_t epoch)
     begin_state(audit, epoch, 0);
     for (size_t i = 0; i < recent_count(&replica->applied); i++) {
         struct uuid id = recent_at(&replica->applied, i, &seq);
-        add_to_digest(&replica->recovery.store, text_of(id.text));
+        add_to_digest(&replica->links.recovery.store, text_of(id.text));
     }
 }
 

@@ -5,8 +5,7 @@
  *     {"type":"state","node":"node1","epoch":1,"seq":40,"snapshot":{…}}    the reply to an ask
  *     {"type":"has","node":"node1","epoch":1,"seq":40}                     to one node: how far the sender is
  *     {"type":"leader","node":"node1","epoch":1,"seq":40}                  to all: the leader's last number
- *     {"type":"differs","node":"node2","epoch":1,"seq":40}                 to all: the leader's digest
- * differs
+ *     {"type":"differs","node":"node2","epoch":1,"seq":40}                 to all: the digests differ
  *
  * A leader's note may have "address":"HOST:PORT", at which it serves clients.
  *

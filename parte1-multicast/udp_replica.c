@@ -1,4 +1,4 @@
-#include "shell.h"
+#include "udp_replica.h"
 
 #include "common/base/container_of.h"
 #include "common/base/words.h"
@@ -14,7 +14,7 @@
 
 /* ---- shutting down ---- */
 
-static void log_drops(struct replica *replica)
+static void log_drops(struct udp_replica *replica)
 {
     uint32_t drops = multicast_take_drops(&replica->multicast);
 
@@ -26,7 +26,7 @@ static void log_drops(struct replica *replica)
     }
 }
 
-static void leave_now(struct replica *replica)
+static void leave_now(struct udp_replica *replica)
 {
     if (replica->left) {
         return;
@@ -47,7 +47,7 @@ static void leave_now(struct replica *replica)
 
 /* After EXIT, stops once the node's last command and all delayed messages have arrived, or after
  * LEAVE_WAIT_MS. */
-static void leave_if_done(struct replica *replica)
+static void leave_if_done(struct udp_replica *replica)
 {
     bool is_quiet = replica->awaited.text[0] == '\0' && replica->faults.delayed_count == 0;
 
@@ -56,7 +56,7 @@ static void leave_if_done(struct replica *replica)
     }
 }
 
-static void leave(struct replica *replica)
+static void leave(struct udp_replica *replica)
 {
     replica->leaving = true;
     leave_if_done(replica);
@@ -64,7 +64,7 @@ static void leave(struct replica *replica)
 
 static void on_signal(struct runtime *runtime, const char *name)
 {
-    struct replica *replica = container_of(runtime, struct replica, runtime);
+    struct udp_replica *replica = container_of(runtime, struct udp_replica, runtime);
     event_leaving(&replica->log, name);
     leave_now(replica);
 }
@@ -72,12 +72,12 @@ static void on_signal(struct runtime *runtime, const char *name)
 /* ---- sending and delivering ---- */
 
 /* A rule may also forward the commands of other nodes, and send messages of its own, which have no id. */
-static bool is_own_command(const struct replica *replica, const struct message *message)
+static bool is_own_command(const struct udp_replica *replica, const struct message *message)
 {
     return message->command_type != COMMAND_RULE && text_is(message->sender_id, replica->id);
 }
 
-void replica_send(struct replica *replica, struct message *message)
+void replica_send(struct udp_replica *replica, struct message *message)
 {
     struct error error;
 
@@ -100,7 +100,7 @@ void replica_send(struct replica *replica, struct message *message)
     }
 }
 
-void replica_deliver(struct replica *replica, const struct message *message)
+void replica_deliver(struct udp_replica *replica, const struct message *message)
 {
     struct text snapshot = {0};
 
@@ -131,7 +131,8 @@ void replica_deliver(struct replica *replica, const struct message *message)
 /* ---- from the group ---- */
 
 /* Warns once if a command has this node's name although this node did not send it. */
-static void check_name(struct replica *replica, const struct message *message, const struct sockaddr_in *from)
+static void check_name(struct udp_replica *replica, const struct message *message,
+                       const struct sockaddr_in *from)
 {
     char address[32];
 
@@ -149,7 +150,7 @@ static void check_name(struct replica *replica, const struct message *message, c
 
 static void on_datagram(struct multicast *multicast, struct text bytes, const struct sockaddr_in *from)
 {
-    struct replica *replica = container_of(multicast, struct replica, multicast);
+    struct udp_replica *replica = container_of(multicast, struct udp_replica, multicast);
     struct error error;
     struct message *message = message_decode(bytes, MESSAGE_DATAGRAM_MAX, &error);
 
@@ -166,7 +167,7 @@ static void on_datagram(struct multicast *multicast, struct text bytes, const st
 
 static void on_message(struct fault_link *faults, struct message *message, struct receipt receipt)
 {
-    struct replica *replica = container_of(faults, struct replica, faults);
+    struct udp_replica *replica = container_of(faults, struct udp_replica, faults);
 
     (void)receipt; /* a datagram is not acknowledged */
     if (replica->left) {
@@ -178,7 +179,7 @@ static void on_message(struct fault_link *faults, struct message *message, struc
 
 static void on_tick(struct runtime *runtime, uint64_t now_ms)
 {
-    struct replica *replica = container_of(runtime, struct replica, runtime);
+    struct udp_replica *replica = container_of(runtime, struct udp_replica, runtime);
 
     multicast_tick(&replica->multicast, &replica->log);
     log_drops(replica);
@@ -192,7 +193,7 @@ static void on_tick(struct runtime *runtime, uint64_t now_ms)
 
 /* ---- from the prompt ---- */
 
-static void submit(struct replica *replica, const struct command *command)
+static void submit(struct udp_replica *replica, const struct command *command)
 {
     char timestamp[CLOCK_EPOCH_LENGTH + 1];
     struct uuid uuid = uuid_new();
@@ -216,7 +217,7 @@ static void submit(struct replica *replica, const struct command *command)
     message_unref(message);
 }
 
-static void show_value(struct replica *replica, struct text key)
+static void show_value(struct udp_replica *replica, struct text key)
 {
     multicast_receive(&replica->multicast); /* a script's last SET may wait in the socket */
     struct text value = kv_store_get(&replica->store, key);
@@ -231,7 +232,7 @@ static void on_refused(struct prompt *prompt, const struct error *error)
 
 static void on_line(struct prompt *prompt, struct text line)
 {
-    struct replica *replica = container_of(prompt, struct replica, prompt);
+    struct udp_replica *replica = container_of(prompt, struct udp_replica, prompt);
     struct command command;
     struct error error;
 
@@ -262,7 +263,7 @@ static void on_line(struct prompt *prompt, struct text line)
 
 static void on_end(struct prompt *prompt)
 {
-    leave(container_of(prompt, struct replica, prompt));
+    leave(container_of(prompt, struct udp_replica, prompt));
 }
 
 /* ---- starting ---- */
@@ -273,7 +274,7 @@ static int refuse_start(const struct error *error)
     return 1;
 }
 
-static void announce(struct replica *replica, const struct multicast_options *options)
+static void announce(struct udp_replica *replica, const struct multicast_options *options)
 {
     const char *interface = options->interface != NULL ? options->interface : replica->multicast.interface;
 
@@ -290,7 +291,7 @@ static void announce(struct replica *replica, const struct multicast_options *op
     }
 }
 
-int replica_main(struct replica *replica, int argc, char **argv)
+int replica_main(struct udp_replica *replica, int argc, char **argv)
 {
     struct log_options log_options;
     struct multicast_options multicast_options;
