@@ -26,7 +26,7 @@ enum demo_stage { STAGE_JUDGED, STAGE_PACED, STAGE_ALONE };
 struct demo_run {
     struct demo *demo;
     struct run_options options;
-    size_t row; /* of the matrix */
+    size_t row; /* of the matrix; MATRIX_ROWS_MAX for the chat, which has none */
     enum demo_stage stage;
     bool own_broker;    /* the run kills RabbitMQ, so it needs a private one */
     enum promise drill; /* the cell that the run fills, if it is a drill */

@@ -151,7 +151,21 @@ static bool read_cost(struct side *side, struct side_size *size)
     return size->cost.state == COST_KNOWN || size->cost.state == COST_INCOMPLETE;
 }
 
-static bool read_race(struct side *side)
+static bool read_partition(struct side *side, const struct run_options *finished)
+{
+    if (!finished->was_staged) {
+        add_obstacle(side, _("the lab timed out waiting for a leader on each side of the partition"));
+        return false;
+    }
+    side->partition = partition_judge(&side->report);
+    if (side->partition.outcome == PARTITION_UNKNOWN) {
+        add_obstacle(side, _("the logs do not show the replicas' final values"));
+        return false;
+    }
+    return true;
+}
+
+static bool read_experiment(struct side *side)
 {
     struct report *report = &side->report;
     struct run_options finished;
@@ -162,6 +176,9 @@ static bool read_race(struct side *side)
     if (finished.was_cut_short) {
         add_obstacle(side, _("the machine was too slow for the members to finish"));
         return true;
+    }
+    if (side->run.experiment == EXPERIMENT_PARTITION) {
+        return read_partition(side, &finished);
     }
     if (!finished.was_staged) {
         add_obstacle(side, _("the lab timed out waiting for a write to be sent to each replica"));
@@ -181,7 +198,7 @@ static bool read_race(struct side *side)
 
 bool side_read(struct side *side)
 {
-    bool went_well = read_race(side);
+    bool went_well = read_experiment(side);
 
     for (size_t i = 0; i < side->size_count; i++) {
         went_well &= read_cost(side, &side->sizes[i]);
@@ -206,7 +223,7 @@ enum promise side_broken_promise(const struct side *side)
 {
     enum promise promise = 0;
 
-    if (side->findings[SIDE_RACE] == FINDING_UNKNOWN) {
+    if (side->findings[SIDE_RACE] == FINDING_UNKNOWN && side->partition.outcome == PARTITION_UNKNOWN) {
         return PROMISE_COUNT;
     }
     /* Total order comes first: the race tests it, and a rule that violates it also violates others. */
@@ -232,7 +249,8 @@ bool side_is_unexpected(const struct side *side)
     if (third != FINDING_UNKNOWN && (third == FINDING_AGREE) != run_expects_third_write(&side->run)) {
         return true;
     }
-    return side_broken_promise(side) != PROMISE_COUNT;
+    return partition_is_unexpected(&side->partition, &side->run) ||
+           side_broken_promise(side) != PROMISE_COUNT;
 }
 
 /* ---- JSON ---- */
@@ -287,6 +305,11 @@ static cJSON *describe_side(const struct side *side)
     cJSON *object = cJSON_CreateObject();
 
     cJSON_AddStringToObject(object, "part", side->plan->name);
+    if (side->run.experiment == EXPERIMENT_PARTITION) {
+        document_add(object, "partition", partition_document(&side->partition));
+        document_add_text(object, "why", text_of(side->obstacle));
+        return object;
+    }
     cJSON_AddStringToObject(object, "race", findings[side->findings[SIDE_RACE]]);
     if (side->run.experiment != EXPERIMENT_RACE) {
         cJSON_AddStringToObject(object, "third_write", findings[side->findings[SIDE_THIRD_WRITE]]);

@@ -3,6 +3,7 @@
 #ifndef ORDEM_SIDES_H
 #define ORDEM_SIDES_H
 
+#include "lab/demo/partition.h"
 #include "lab/options/options.h"
 #include "lab/report/matrix.h"
 
@@ -43,6 +44,7 @@ struct side {
     uint32_t shown[SIDE_REPLICAS]; /* processes; the last one received the writes in the opposite order */
     size_t shown_count;
     enum side_finding findings[SIDE_STAGES];
+    struct partition_result partition; /* replaces the findings in EXPERIMENT_PARTITION */
 };
 
 struct sides {

@@ -47,14 +47,23 @@ static const struct story *story_of(const struct sides *sides, enum side_stage s
     return &stories[stage == SIDE_RACE ? EXPERIMENT_RACE : sides->experiment];
 }
 
+static bool shows_paxos(const struct sides *sides)
+{
+    return part_is_paxos(sides->items[0].plan) || part_is_paxos(sides->items[sides->count - 1].plan);
+}
+
+/* A screen with a third write has no room for add_cause, so its heading says who swaps the writes. */
 static const char *heading_of_race(const struct sides *sides)
 {
-    for (size_t i = 0; i < sides->count; i++) {
-        if (sides->items[i].plan->applies != MEMBER_NODE) {
-            return _("The writes x = 1 and x = 2 are in flight together. Replica 3 gets x = 2 first.");
-        }
+    bool has_learners = shows_paxos(sides);
+
+    if (sides->experiment != EXPERIMENT_RACE && sides->items[0].plan->agrees) {
+        return has_learners
+                   ? _("One process orders x = 1 and x = 2. As a test, the lab swaps them at replica 3.")
+                   : _("One publisher orders x = 1 and x = 2. As a test, the lab swaps them at node3.");
     }
-    return _("The writes x = 1 and x = 2 are in flight together. node3 receives x = 2 first.");
+    return has_learners ? _("The writes x = 1 and x = 2 are in flight together. Replica 3 gets x = 2 first.")
+                        : _("The writes x = 1 and x = 2 are in flight together. node3 receives x = 2 first.");
 }
 
 static const char *heading_of_third_write(const struct sides *sides)
@@ -127,6 +136,27 @@ static void add_title(struct column *column, const struct side *side)
     char name[NAME_MAX_SIZE];
 
     column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), _(side->plan->title))));
+}
+
+/* Says who chooses the order of arrival. A queue of RabbitMQ keeps the order of one publisher. */
+static void add_cause(struct column *column, const struct side *side)
+{
+    const char *lines;
+
+    if (part_is_paxos(side->plan)) {
+        lines = _("One leader numbers all writes.\nThe votes may arrive in any order.");
+    } else if (!side->plan->has_broker) {
+        lines = _("Each datagram travels on its own,\nso the network chooses each order.");
+    } else if (!side->plan->agrees) {
+        lines = _("Two publishers, so the broker may\norder each queue differently.");
+    } else if (side->findings[SIDE_RACE] == FINDING_AGREE) {
+        lines = _("One publisher, so all queues agree.\nIf the lab swaps two, node3 waits.");
+    } else {
+        lines = _("One publisher, so all queues agree.\nThe lab swaps two, to test the rule.");
+    }
+    for (struct text rest = text_of(lines); rest.length > 0;) {
+        column_add(column, STYLE_PLAIN, text_take(&rest, '\n'));
+    }
 }
 
 static void add_steps(struct column *column, const struct side *side, uint32_t replica, enum side_stage stage)
@@ -206,23 +236,31 @@ static void describe_messages(struct buffer *out, const struct write_cost *cost)
                       write_cost_number(number, cost->messages));
 }
 
-static void describe_hops(struct buffer *out, const struct write_cost *cost)
+static void describe_delays(struct buffer *out, const struct write_cost *cost)
 {
-    buffer_add_format(out, ngettext("%d hop", "%d hops", cost->hops), cost->hops);
+    buffer_add_format(out, ngettext("%d delay", "%d delays", cost->delays), cost->delays);
 }
 
-/* In parts 1 and 2, a student's rule may need further hops. Each of them goes to all nodes. */
+static const char *heading_of_cost(const struct sides *sides)
+{
+    if (sides->items[0].plan->has_broker || sides->items[sides->count - 1].plan->has_broker) {
+        return _("The cost of one write. Each → is one network delay, and MQ is the broker.");
+    }
+    return _("The cost of one write. Each → is one network delay.");
+}
+
+/* In parts 1 and 2, a student's rule may need further hops. */
 static void add_route(struct column *column, const struct side *side)
 {
     const struct write_cost *cost = &side->sizes[0].cost;
-    struct buffer route = {0};
 
-    buffer_add_string(&route, cost->state == COST_KNOWN ? _(side->plan->route) : "?");
-    for (int hop = 1; !side->plan->agrees && hop < cost->hops; hop++) {
-        buffer_add_string(&route, _(" → all"));
+    if (cost->state != COST_KNOWN) {
+        column_add(column, STYLE_PLAIN, text_of("?"));
+    } else if (side->plan->agrees || cost->hops == 1) {
+        column_add(column, STYLE_PLAIN, text_of(_(side->plan->route)));
+    } else {
+        column_add(column, STYLE_PLAIN, text_of(STRING_OF("%d × (%s)", cost->hops, _(side->plan->route))));
     }
-    column_add(column, STYLE_PLAIN, buffer_text(&route));
-    buffer_free(&route);
 }
 
 /* Shows how the messages add up. */
@@ -256,9 +294,9 @@ static void add_total(struct column *column, const char *label, const struct wri
     if (cost->state == COST_KNOWN) {
         describe_messages(&total, cost);
         buffer_add_string(&total, ", ");
-        describe_hops(&total, cost);
+        describe_delays(&total, cost);
     } else {
-        buffer_add_string(&total, _("? messages, ? hops"));
+        buffer_add_string(&total, _("? messages, ? delays"));
     }
     column_add(column, STYLE_STRONG, buffer_text(&total));
     buffer_free(&total);
@@ -320,10 +358,10 @@ static void weigh_costs(struct balance *balance, const struct write_cost *first,
         describe_messages(list, second);
         buffer_add_format(list, _(" instead of %s"), write_cost_number(number, first->messages));
     }
-    if (second->hops != first->hops) {
-        struct buffer *list = begin_item(balance, second->hops < first->hops);
-        describe_hops(list, second);
-        buffer_add_format(list, _(" instead of %s"), write_cost_number(number, first->hops));
+    if (second->delays != first->delays) {
+        struct buffer *list = begin_item(balance, second->delays < first->delays);
+        describe_delays(list, second);
+        buffer_add_format(list, _(" instead of %s"), write_cost_number(number, first->delays));
     }
 }
 
@@ -401,16 +439,119 @@ static bool can_be_weighed(const struct side *side)
     return side->obstacle[0] == '\0' && side_broken_promise(side) == PROMISE_COUNT;
 }
 
+/* ---- a partition ---- */
+
+/* Adds a row with a cell for each side of the partition. */
+static void add_pair(struct column *column, enum style style, const char *old_side, const char *new_side)
+{
+    int padding = REPLICA_WIDTH - (int)text_width(text_of(old_side));
+
+    column_add(column, style, text_of(STRING_OF("%s%*s" GAP "%s", old_side, padding, "", new_side)));
+}
+
+/* `describe` returns the words that follow a write's value. */
+static void add_writes(struct column *column, const struct side *side,
+                       const char *(*describe)(const struct write_fate *))
+{
+    const struct write_fate *writes = side->partition.writes;
+
+    add_pair(column, STYLE_PLAIN,
+             STRING_OF("%s %s", partition_writes[PARTITION_OLD].value, describe(&writes[PARTITION_OLD])),
+             STRING_OF("%s %s", partition_writes[PARTITION_NEW].value, describe(&writes[PARTITION_NEW])));
+}
+
+static const char *describe_answer(const struct write_fate *write)
+{
+    if (write->has_waited) {
+        return _("waits");
+    }
+    return write->is_acknowledged ? _("gets OK") : _("gets an error");
+}
+
+static const char *describe_fate(const struct write_fate *write)
+{
+    if (write->is_kept) {
+        return _("is everywhere");
+    }
+    return write->is_acknowledged ? _("is gone") : _("never got OK");
+}
+
+static void add_answers(struct column *column, const struct side *side)
+{
+    const char *rule = run_needs_majority(&side->run) ? _("OK needs a majority") : _("any leader may say OK");
+    char name[NAME_MAX_SIZE];
+
+    column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), rule)));
+    if (side->partition.outcome != PARTITION_UNKNOWN) {
+        add_pair(column, STYLE_FAINT, _("old side, 1 of 3"), _("new side, 2 of 3"));
+        add_writes(column, side, describe_answer);
+    }
+}
+
+static void add_fates(struct column *column, const struct side *side)
+{
+    switch (side->partition.outcome) {
+    case PARTITION_UNKNOWN:
+        column_add(column, STYLE_DOUBT, text_of(_("? no result")));
+        break;
+    case PARTITION_KEPT:
+        add_writes(column, side, describe_fate);
+        column_add(column, STYLE_GOOD, text_of(_("✓ no acknowledged write is lost")));
+        break;
+    case PARTITION_LOST:
+        add_writes(column, side, describe_fate);
+        column_add(column, STYLE_BAD, text_of(_("✗ an acknowledged write is lost")));
+        break;
+    case PARTITION_DIFFER:
+        column_add(column, STYLE_BAD, text_of(STRING_OF("✗ %s", _("the replicas differ"))));
+        break;
+    }
+}
+
+static void print_partition(const struct page *page, const struct sides *sides)
+{
+    print_sentence(page, STYLE_PLAIN,
+                   _("A partition isolates the leader. The others time out, and elect a new one. One client "
+                     "writes A at the old leader, and another writes B at the new one."));
+    print_for_parts(page, sides, add_answers);
+
+    fputc('\n', page->out);
+    print_sentence(page, STYLE_PLAIN, _("Then the partition heals."));
+    print_for_parts(page, sides, add_fates);
+
+    fputc('\n', page->out);
+    print_sentence(page, STYLE_PLAIN,
+                   _("A timeout cannot tell a dead leader from an isolated one. But only one side can "
+                     "have a majority. The cost of requiring it: the other side cannot write."));
+    fputc('\n', page->out);
+}
+
 /* ---- where to go from here ---- */
+
+static void print_next_command(const struct page *page, const struct part_plan *stronger)
+{
+    const struct run_options run = run_options_default(stronger->name);
+    const char *lab = program_invocation_name;
+
+    print_label(page, STYLE_FAINT, _("Next:"));
+    if (part_is_paxos(stronger)) {
+        fprintf(page->out, "%s demo parte5 paxos\n", lab);
+    } else if (!part_is_chat(stronger)) {
+        fprintf(page->out, "%s demo %s %s\n", lab, stronger->name, stronger[1].name);
+    } else if (!run_needs_majority(&run)) {
+        fprintf(page->out, "QUORUM=majority %s demo parte5 paxos\n", lab);
+    } else {
+        fprintf(page->out, "%s play parte5\n", lab);
+    }
+}
 
 static void print_next_steps(const struct page *page, const struct sides *sides, const char *report)
 {
     const struct part_plan *first = sides->items[0].plan;
     const struct part_plan *last = sides->items[sides->count - 1].plan;
     const struct part_plan *stronger = last > first ? last : first;
-    const struct part_plan *next = stronger + 1;
 
-    if (access("tools/lessons", X_OK) == 0) { /* in a clone */
+    if (!part_is_chat(stronger) && access("tools/lessons", X_OK) == 0) { /* in a clone */
         print_label(page, STYLE_FAINT, _("The code:"));
         fprintf(page->out, SHOW_CODE "%s\n", stronger->name);
     }
@@ -418,40 +559,52 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
         print_label(page, STYLE_FAINT, _("The report:"));
         fprintf(page->out, "%s\n", report);
     }
-    if (next->name == NULL || sides->is_introduction) {
-        return;
+    if (!sides->is_introduction) {
+        print_next_command(page, stronger);
     }
-    print_label(page, STYLE_FAINT, _("Next:"));
-    if (next->title != NULL) {
-        fprintf(page->out, "%s demo %s %s\n", program_invocation_name, stronger->name, next->name);
-    } else {
-        fprintf(page->out, "%s play %s\n", program_invocation_name, next->name);
+}
+
+/* ---- the whole screen ---- */
+
+static void print_race(const struct page *page, const struct sides *sides)
+{
+    print_sentence(page, STYLE_PLAIN, heading_of_race(sides));
+    print_for_parts(page, sides, add_title);
+    if (sides->experiment == EXPERIMENT_RACE) {
+        print_for_parts(page, sides, add_cause);
     }
+    print_for_replicas(page, sides, add_race);
+    print_for_replicas(page, sides, add_final_value);
+    print_for_parts(page, sides, add_finding_of_race);
+
+    if (sides->experiment != EXPERIMENT_RACE) {
+        fputc('\n', page->out);
+        print_sentence(page, STYLE_PLAIN, heading_of_third_write(sides));
+        print_for_replicas(page, sides, add_third_write);
+        print_for_parts(page, sides, add_finding_of_third_write);
+    }
+
+    fputc('\n', page->out);
+    print_sentence(page, STYLE_PLAIN, heading_of_cost(sides));
+    print_for_parts(page, sides, sides->lists_sizes ? add_cost_by_size : add_cost);
+    if (shows_paxos(sides) && !sides->lists_sizes) {
+        page_print(page, STYLE_FAINT,
+                   _("  (The lesson's Paxos needs 8 messages: there, three roles share each process.)"));
+    }
+    fputc('\n', page->out);
 }
 
 void sides_print(const struct sides *sides, const char *report, bool colour)
 {
     const struct page page = {.out = stdout, .colour = colour, .width = COLUMNS};
-    bool has_balance = sides->count == SIDES_MAX && !sides->lists_sizes;
+    bool is_partition = sides->experiment == EXPERIMENT_PARTITION;
+    bool has_balance = sides->count == SIDES_MAX && !sides->lists_sizes && !is_partition;
 
-    print_sentence(&page, STYLE_PLAIN, heading_of_race(sides));
-    print_for_parts(&page, sides, add_title);
-    print_for_replicas(&page, sides, add_race);
-    print_for_replicas(&page, sides, add_final_value);
-    print_for_parts(&page, sides, add_finding_of_race);
-
-    if (sides->experiment != EXPERIMENT_RACE) {
-        fputc('\n', page.out);
-        print_sentence(&page, STYLE_PLAIN, heading_of_third_write(sides));
-        print_for_replicas(&page, sides, add_third_write);
-        print_for_parts(&page, sides, add_finding_of_third_write);
+    if (is_partition) {
+        print_partition(&page, sides);
+    } else {
+        print_race(&page, sides);
     }
-
-    fputc('\n', page.out);
-    print_sentence(&page, STYLE_PLAIN, _("The cost of one write. A hop (→) is one network delay."));
-    print_for_parts(&page, sides, sides->lists_sizes ? add_cost_by_size : add_cost);
-
-    fputc('\n', page.out);
     for (size_t i = 0; i < sides->count; i++) {
         print_surprise(&page, &sides->items[i]);
         has_balance &= can_be_weighed(&sides->items[i]);

@@ -146,7 +146,7 @@ const char *report_html_name(const char *path)
 /* Runs appear by name only, because their folders may be private. */
 static cJSON *describe_matrix(const struct matrix *matrix)
 {
-    const char *const prices[] = {_("messages per write"), _("hops"), _("p50"), _("p99"),
+    const char *const prices[] = {_("messages per write"), _("network delays"), _("p50"), _("p99"),
                                   _("commands per second")};
     struct matrix shown = *matrix;
     cJSON *object = cJSON_CreateObject();
@@ -167,8 +167,8 @@ static cJSON *describe_matrix(const struct matrix *matrix)
     }
     document_add(object, "priceTitles", cJSON_CreateStringArray(prices, COUNT_OF(prices)));
     cJSON_AddStringToObject(object, "priceNote",
-                            _("A hop is one network delay on a write's way to the last replica; crossing the "
-                              "broker counts as one. p50 and p99 are the times within which 50 and 99 of 100 "
+                            _("A write takes one network delay for each link on its way to the last "
+                              "replica. p50 and p99 are the times within which 50 and 99 of 100 "
                               "writes were answered. On one machine, they and the rate measure RabbitMQ and "
                               "the disk rather than the algorithm."));
     document_add(object, "rows", matrix_document(&shown));

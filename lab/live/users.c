@@ -202,12 +202,6 @@ static void send_to_chat(struct users *users, struct text body)
     (void)zmq_socket_send(&users->chat, (struct text[]){text_of(""), body}, 2, NULL);
 }
 
-/* A server refuses this request at once, and logs that it got it. */
-static void send_probe(struct users *users)
-{
-    send_to_chat(users, text_of("{\"service\":\"register\",\"data\":{\"user\":\"lab\",\"password\":\"\"}}"));
-}
-
 /* The broker gives requests to the running servers in turn. To reach one of them, the client sends probes
  * until that server gets one. Then it sends a probe for each other server, and its request. */
 static void attempt_at_server(struct users *users, struct user_request *request)
@@ -225,7 +219,7 @@ static void attempt_at_server(struct users *users, struct user_request *request)
     if (has_probed && board->probed == request->card) {
         for (int card = 0; card < board->scene->card_count; card++) {
             if (card != request->card && !board_is_down(board, card)) {
-                send_probe(users);
+                send_to_chat(users, text_of(CLIENTS_CHAT_PROBE));
             }
         }
         send_to_chat(users, buffer_text(&request->body));
@@ -236,7 +230,7 @@ static void attempt_at_server(struct users *users, struct user_request *request)
         users->steered = request;
         users->probe_again_ms = clock_monotonic_ms() + STEERED_RETRY_MS;
         board->probed = SCENE_NO_CARD;
-        send_probe(users);
+        send_to_chat(users, text_of(CLIENTS_CHAT_PROBE));
     }
 }
 

@@ -56,7 +56,7 @@ struct part_plan {
     const char *folder;       /* of its order.c; NULL if it has none */
     const char *title;        /* in the demo; NULL if the demo leaves the part out */
     const char *heading;      /* the title in one word */
-    const char *route;        /* of a write, with an arrow for each hop; a part with a title has one */
+    const char *route;        /* of a write, with an arrow for each link; a part with a title has one */
     unsigned abilities;       /* of a part with an order.c: its line in abilities.h */
     unsigned keeps;           /* its promises, as bits: 1 << PROMISE_… */
     unsigned breaks;          /* the guarantees that runs violate */

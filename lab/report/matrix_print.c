@@ -56,7 +56,7 @@ static void add_labels(struct column *column)
         column_add(column, STYLE_PLAIN, text_of(_(promise_title(promise))));
     }
     column_add(column, STYLE_STRONG, text_of(_("messages per write")));
-    column_add(column, STYLE_STRONG, text_of(_("hops (network delays)")));
+    column_add(column, STYLE_STRONG, text_of(_("network delays")));
 }
 
 static void add_part(struct column *column, const struct matrix_row *row)
@@ -67,7 +67,7 @@ static void add_part(struct column *column, const struct matrix_row *row)
         add_cell(column, &row->cells[promise]);
     }
     add_count(column, row->cost.state, row->cost.messages);
-    add_count(column, row->cost.state, row->cost.hops);
+    add_count(column, row->cost.state, row->cost.delays);
 }
 
 void matrix_print(const struct page *page, const struct matrix *matrix)
@@ -159,6 +159,7 @@ cJSON *matrix_describe_cost(const struct write_cost *cost)
 
     add_figure(object, "messages_per_command", cost->state == COST_KNOWN ? cost->messages : -1);
     add_figure(object, "hops", cost->state == COST_KNOWN ? cost->hops : -1);
+    add_figure(object, "delays", cost->state == COST_KNOWN ? cost->delays : -1);
     return object;
 }
 

@@ -130,11 +130,13 @@ struct write_cost write_cost_of(const struct run_options *run, const struct repo
     if (!tally.is_complete || tally.hops < 0) {
         return (struct write_cost){.state = COST_INCOMPLETE};
     }
+    int links_per_hop = part_plan_find(run->part)->has_broker ? 2 : 1;
     return (struct write_cost){.state = COST_KNOWN,
                                .messages = (double)tally.total / run->writers,
                                .sent = (double)tally.sent / run->writers,
                                .received = (double)tally.received / run->writers,
-                               .hops = tally.hops};
+                               .hops = tally.hops,
+                               .delays = tally.hops * links_per_hop};
 }
 
 const char *write_cost_obstacle(const struct write_cost *cost)

@@ -1,4 +1,4 @@
-/* The messages and the hops of one write, from the logs of EXPERIMENT_COST. The writes of that run do not
+/* The messages and the delays of one write, from the logs of EXPERIMENT_COST. The writes of that run do not
  * overlap, so no message serves two of them, and the machine's speed does not change the counts.
  *
  * A message counts once for each receiver, and a broker is a receiver too. Clients' requests, heartbeats and
@@ -24,6 +24,7 @@ struct write_cost {
     double messages;
     double sent, received; /* by the members. In Paxos: the leader's accepts, and the acceptors' votes */
     int hops;              /* the longest chain of messages that a delivery has waited for */
+    int delays;            /* the links that this chain crosses: a hop through a broker has two */
 };
 
 struct write_cost write_cost_of(const struct run_options *run, const struct report *report);

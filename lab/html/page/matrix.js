@@ -36,7 +36,7 @@ function priceCells(price) {
   const cell = (figure, format) => make("td", { className: "price" }, figure === null ? "?" : format(figure));
   return [
     cell(price.messages_per_command, (count) => formatNumber(count, 1)),
-    cell(price.hops, formatNumber),
+    cell(price.delays, formatNumber),
     cell(price.p50_us, formatRoundedTime),
     cell(price.p99_us, formatRoundedTime),
     cell(price.commands_per_second, formatNumber),

@@ -108,6 +108,7 @@ def long_every_run_and_every_counterexample_is_where_the_matrix_says():
     messages = [rows[part]["price"]["messages_per_command"] for part in sorted(PROMISED)]
     assert messages == [3, 4, 6, 3, 15], messages
     assert [rows[part]["price"]["hops"] for part in sorted(PROMISED)] == [1, 1, 2, 1, 2], rows
+    assert [rows[part]["price"]["delays"] for part in sorted(PROMISED)] == [1, 2, 4, 2, 2], rows
 
 
 def check_cell(name, cell):

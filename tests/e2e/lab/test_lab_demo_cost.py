@@ -99,13 +99,15 @@ def costs_in(out):
 
 def test_acknowledgements_count_as_messages_and_as_a_hop():
     screen = demo("WaitsForAcks", "parte2")
-    assert "all nodes → all\n  4 to the broker + 12 from it\n  16 messages, 2 hops\n" in screen, screen
+    assert (
+        "2 × (node → MQ → nodes)\n  4 to the broker + 12 from it\n  16 messages, 4 delays\n" in screen
+    ), screen
 
 
 def long_each_size_has_its_cost():
     words = " ".join(demo("WaitsForAcks", "parte2", "parte3", "--nodes", "3,5,7").split())
     for nodes, own, sequencer in (3, 16, 6), (5, 36, 8), (7, 64, 10):
-        row = f"{nodes} nodes: {own} messages, 2 hops │ {nodes} nodes: {sequencer} messages, 2 hops"
+        row = f"{nodes} nodes: {own} messages, 4 delays │ {nodes} nodes: {sequencer} messages, 4 delays"
         assert row in words, words
 
 
@@ -118,7 +120,7 @@ def long_the_hops_are_those_that_a_delivery_waited_for():
 
 def test_a_rule_with_a_timer_gets_no_cost():
     screen = demo("DeliversOnTimer", "parte1")
-    assert "? messages, ? hops" in screen and "on a timer" in screen, screen
+    assert "? messages, ? delays" in screen and "on a timer" in screen, screen
 
 
 def long_the_cost_of_paxos_is_what_its_network_carries():

@@ -58,9 +58,11 @@ def show(*parts, **settings):
 def test_the_broker_saves_a_lost_write_and_the_replicas_still_differ():
     screen = show("parte1", "parte2")
     first, second = halves(screen)
-    assert DIFFER + "deliver y = 3|lost y = 3\n✗ " in first and "3 messages, 1 hop" in first, screen
+    assert DIFFER + "deliver y = 3|lost y = 3\n✗ " in first and "3 messages, 1 delay" in first, screen
     assert DIFFER + "deliver y = 3|lost y = 3\n|deliver y = 3\n✓ " in second, screen
-    assert "gains: a lost packet no longer" in screen and "pays:  4 messages instead of 3\n" in screen, screen
+    assert (
+        "gains: a lost packet no longer" in screen and "pays:  4 messages instead of 3; 2 delays" in screen
+    ), screen
 
 
 # Tier: edit
@@ -69,7 +71,8 @@ def test_the_sequencer_makes_the_replicas_agree():
     first, second = halves(screen)
     assert DIFFER in first and AGREE in second and "(total order)" in screen, screen
     assert "1 to the broker + 3 from it" in first and "2 to the broker + 4 from it" in second, screen
-    pays = "pays: 6 messages instead of 4; 2 hops instead of 1; the sequencer is a single point of failure"
+    assert "Two publishers" in first and "One publisher" in second and "the lab swaps" in second, screen
+    pays = "pays: 6 messages instead of 4; 4 delays instead of 2; the sequencer is a single point of failure"
     assert pays in " ".join(screen.split()), screen
     assert "make lessons PART=parte3\n" in screen and screen.endswith("lab demo parte3 parte4\n"), screen
 
@@ -85,7 +88,7 @@ def test_the_leader_is_cheaper_and_a_follower_refuses_writes():
     screen = show("parte3", "parte4")
     first, second = halves(screen)
     assert AGREE + TAKES_THIRD in first and AGREE + LACKS_THIRD + "node2 refuses" in second, screen
-    assert "gains: 3 messages instead of 6; 1 hop instead of 2\n" in screen, screen
+    assert "gains: 3 messages instead of 6; 2 delays instead of 4\n" in screen, screen
     assert "pays:  only the leader takes writes\n" in screen, screen
 
 
@@ -93,7 +96,44 @@ def test_only_paxos_takes_a_write_after_the_leader_is_killed():
     screen = show("parte4", "paxos")
     first, second = halves(screen)
     assert AGREE + LACKS_THIRD + "no process takes over" in first and AGREE + TAKES_THIRD in second, screen
-    assert "(failover)" in screen and "15 messages instead of 3; 2 hops instead of 1\n" in screen, screen
+    assert "(failover)" in screen and "15 messages instead of 3\n" in screen, screen
+    assert "the lab swaps them" in screen and screen.endswith("lab demo parte5 paxos\n"), screen
+
+
+def test_the_writes_of_parte2_overlap():
+    """RabbitMQ lets no write overtake one that it has confirmed."""
+    with scratch_folder() as folder:
+        assert lab("demo", "parte2", "--out", folder, AMQP_URL=shared_broker().url)[0] == 0
+        events = [line["event"] for line in read_log(f"{folder}/parte2-race/clients.jsonl")]
+    assert events[: events.index("complete")].count("invoke") == 2, events
+
+
+def test_across_a_partition_the_chat_loses_a_write_and_paxos_does_not():
+    screen = show("parte5", "paxos", **WITHOUT_RABBITMQ)
+    chat, paxos = halves(screen)
+    assert "A gets OK|B gets OK\nA is gone|B is everywhere\n✗ an acknowledged write" in chat, screen
+    assert "A waits|B gets OK\nA is everywhere|B is everywhere\n✓ no acknowledged" in paxos, screen
+    assert "QUORUM=majority " in screen.splitlines()[-1], screen
+
+
+def test_with_a_majority_the_chat_loses_no_write():
+    with scratch_folder() as folder:
+        status, out, err = lab("demo", "parte5", "--json", "--out", folder, QUORUM="majority")
+    demo = json.loads(out)
+    result = demo["parts"][0]["partition"]
+    assert (status, demo["experiment"], result["outcome"]) == (0, "partition", "kept"), out + err
+    assert result["new_side"] == {"value": "B", "waited": False, "acknowledged": True, "kept": True}, result
+    assert result["old_side"]["waited"] or not result["old_side"]["acknowledged"], result
+
+
+def long_a_chat_that_ignores_its_quorum_is_found_out():
+    with scratch_folder() as path:
+        shutil.copy(program("lab"), path)
+        Path(path, "parte5").write_text(f'#!/bin/sh\nQUORUM=none exec "{program("parte5")}" "$@"\n')
+        Path(path, "parte5").chmod(0o755)
+        command = ["env", "QUORUM=majority", f"{path}/lab", "demo", "parte5"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT)
+    assert done.returncode == 1 and "✗ an acknowledged write is lost" in done.stdout, done
 
 
 def long_the_stronger_part_may_come_first():
@@ -106,6 +146,7 @@ def long_the_screens_fit_in_portuguese():
     parts = ["parte1", "parte2", "parte3", "parte4", "paxos"]
     for pair in zip(parts, parts[1:]):
         assert " ganha: " in show(*pair, LC_ALL="pt_BR.UTF-8")
+    assert "maioria" in show("parte5", "paxos", LC_ALL="pt_BR.UTF-8")
 
 
 def test_one_part_gives_one_column():
@@ -190,6 +231,9 @@ def long_the_introduction_stays_on_the_screen_while_the_table_is_measured():
 
 def test_wrong_parts_are_refused():
     expect_usage_error(["demo", "parte2", "3"], 'cannot show "3"')
+    expect_usage_error(["demo", "parte4", "parte5"], "lab demo parte5 paxos")
+    expect_usage_error(["demo", "parte5-ha", "paxos"], "lab demo parte5 paxos")
+    expect_usage_error(["demo", "parte5", "paxos", "--nodes", "5"], "leave out --nodes")
     expect_usage_error(["demo", "parte1", "parte1"], "two different ones")
     expect_usage_error(["demo", "parte1", "parte1-multicast/"], "two different ones")
     expect_usage_error(["demo", "parte1", "parte2", "parte3"], "two different ones")
