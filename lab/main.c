@@ -43,6 +43,7 @@ struct lab_command {
     int (*main)(int argc, char **argv);
     int (*run)(const struct lab_options *, struct error *);
     const char *details, *statuses; /* the --help of a command that has `run` */
+    const char *examples;           /* the first lines of that help, or NULL */
 };
 
 static const struct lab_command commands[] = {
@@ -68,7 +69,10 @@ static const struct lab_command commands[] = {
     {"run", "PART", N_("start a part or an exercise, and judge the run"), NULL, IF_COMPLETE(run_command),
      N_("Starts the members of a part, sends them commands, and judges their logs. Parts 2 to 4 "
         "use the RabbitMQ in AMQP_URL, or else a private one."),
-     JUDGE_STATUSES},
+     JUDGE_STATUSES,
+     N_("  lab run parte1 --loss 0.1                 lose packets, and miss commands\n"
+        "  lab run parte2 --race --ops 3             let two writes race\n"
+        "  lab run paxos --kill leader@1s --rate 50  kill the leader, and keep working\n")},
     {"compare", "FILE…", N_("judge the logs of any program"), NULL, compare_command,
      N_("Judges logs: files, folders, patterns, or - for standard input. As a Compose service, it "
         "judges that group if no logs are given."),
@@ -113,6 +117,9 @@ static void print_help(const struct lab_command *command)
     snprintf(call, sizeof call, "%s%s%s", command->name, command->arguments[0] != '\0' ? " " : "",
              command->arguments);
     printf(_("usage: lab %s [options]\n\n"), call);
+    if (command->examples != NULL) {
+        puts(_(command->examples));
+    }
     lab_print_entry("", _(command->details), 0, stdout);
     if (strcmp(command->arguments, "PART") == 0) {
         printf(_("\nPART is one of %s.\n"), part_plan_names());
