@@ -160,7 +160,7 @@ static void copy_field(struct excerpt *excerpt, const struct excerpt_member *mem
     if (text_is_one_of(field->name, SEQ_FIELDS) && text_to_int(field->text, 0, INT64_MAX, &seq)) {
         if (seq > excerpt->earlier_seq) {
             begin_field(out, field->name);
-            buffer_add_int(out, seq - excerpt->earlier_seq);
+            buffer_add_int(out, seq);
         }
     } else if (text_is(field->name, "ordem_local")) {
         begin_field(out, field->name);
@@ -217,7 +217,8 @@ static int make_excerpt(struct excerpt *excerpt, struct error *error)
     return code;
 }
 
-int excerpt_write(const char *folder, struct excerpt_period race, const char *path, struct error *error)
+int excerpt_write(const char *folder, struct excerpt_period race, const char *path, int64_t *omitted_seq,
+                  struct error *error)
 {
     struct excerpt excerpt = {.folder = folder, .race = race};
     int code = make_excerpt(&excerpt, error);
@@ -226,6 +227,7 @@ int excerpt_write(const char *folder, struct excerpt_period race, const char *pa
     if (number != 0) {
         code = error_set_errno(error, ERROR_FILE, number, "%.200s", path);
     }
+    *omitted_seq = excerpt.earlier_seq;
     names_free(&excerpt.uuids);
     names_free(&excerpt.names);
     free(excerpt.commands);

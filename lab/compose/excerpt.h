@@ -5,7 +5,7 @@
  *
  * - From before the race: how each running member started, and how the chat's servers set their clocks.
  * - Since its beginning: all lines, except those about earlier and later commands. The chat's bots go on
- * writing, and a later command may have reached only some servers. `seq` and `ordem_local` count from 1. */
+ * writing, and a later command may have reached only some servers. `ordem_local` counts from 1. */
 #ifndef ORDEM_EXCERPT_H
 #define ORDEM_EXCERPT_H
 
@@ -18,7 +18,9 @@ struct excerpt_period {
     int64_t begin_us, end_us;
 };
 
-/* Writes the excerpt of the race to `path`. `folder` is the group's. ERROR_FILE. */
-int excerpt_write(const char *folder, struct excerpt_period race, const char *path, struct error *error);
+/* Writes the excerpt of the race to `path`. `folder` is the group's. `omitted_seq` becomes the last number
+ * before the race. ERROR_FILE. */
+int excerpt_write(const char *folder, struct excerpt_period race, const char *path, int64_t *omitted_seq,
+                  struct error *error);
 
 #endif

@@ -20,6 +20,7 @@
 
 #define RUN_DEMO    "run --rm demo"
 #define RUN_PROMPT  "run --rm prompt"
+#define RUN_SHORT   "run --rm short"
 #define RUN_COMPARE "run --rm compare"
 
 struct guide {
@@ -151,6 +152,18 @@ static void propose_disagreement(void)
                      "SET x 2 in prompt node2. After 3 s, GET x differs."));
 }
 
+/* In Paxos and the chat, the short program needs a role, and forms a group of its own. */
+static void suggest_short_program(const struct guide *guide)
+{
+    const char *role = "";
+
+    if (guide->plan->applies != MEMBER_NODE) {
+        role = part_is_chat(guide->plan) ? " broker" : " node1";
+    }
+    suggest(_("This is the full program. To run short.c, with your edits:"),
+            STRING_OF("%s " RUN_SHORT "%s", guide->compose, role));
+}
+
 static void announce(const struct guide *guide)
 {
     puts("\n------------------------------------------------------------\n");
@@ -161,6 +174,9 @@ static void announce(const struct guide *guide)
             guide->prompt != NULL ? guide->prompt : STRING_OF("%s " RUN_PROMPT, guide->compose));
     if (guide->plan->applies == MEMBER_NODE && !guide->plan->agrees) {
         propose_disagreement();
+    }
+    if (!guide->plan->shares) { /* the short chat has no shared volume */
+        suggest_short_program(guide);
     }
     suggest(_("Judge the logs:"), STRING_OF("%s " RUN_COMPARE, guide->compose));
 }

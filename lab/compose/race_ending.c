@@ -57,11 +57,14 @@ bool race_lacks_coordinator(const struct readiness *group)
     return ending != NULL && ending->coordinator != NULL && find_dead(group, ending->coordinator) != NULL;
 }
 
+const char *race_compose_command(void)
+{
+    return config_text("LAB_COMPOSE", "docker compose");
+}
+
 static void suggest(const char *sentence, const char *verb, const char *service)
 {
-    const char *compose = config_text("LAB_COMPOSE", "docker compose"); /* with -f, for a second file */
-
-    printf("%s\n  %s %s %s\n", _(sentence), compose, verb, service);
+    printf("%s\n  %s %s %s\n", _(sentence), race_compose_command(), verb, service);
 }
 
 static void suggest_failover(const struct ending *ending, const struct readiness *group)
@@ -85,6 +88,9 @@ void race_ending_print(const struct readiness *group, enum race_outcome outcome)
     }
     if (outcome == RACE_CANNOT_TELL && race_lacks_coordinator(group)) {
         suggest(ending->after_kill, "start", ending->service);
+    } else if (outcome == RACE_CANNOT_TELL && readiness_lacks_majority(group)) {
+        suggest(N_("Without a majority of the acceptors, Paxos decides nothing. To start one:"), "start",
+                find_dead(group, member_settings[MEMBER_ACCEPTOR].role));
     } else if (outcome != RACE_AS_PROMISED) {
         return;
     } else if (ending->service != NULL) {

@@ -36,14 +36,6 @@ static struct page open_page(void)
     return page;
 }
 
-static void print_sentence(const struct page *page, enum style style, const char *sentence)
-{
-    page_set_style(page, style);
-    page_print_wrapped(page, text_of(sentence), 0, 0);
-    page_set_style(page, STYLE_PLAIN);
-    fputc('\n', page->out);
-}
-
 static void print_finding(const struct page *page, enum outcome outcome, const char *finding)
 {
     fputs(GAP, page->out);
@@ -57,8 +49,8 @@ void race_screen_begin(const struct part_plan *plan)
 {
     const struct page page = open_page();
 
-    print_sentence(&page, STYLE_STRONG,
-                   STRING_OF("%s: %s", plan->name, part_is_chat(plan) ? _("a chat") : _(plan->title)));
+    page_print_sentence(&page, STYLE_STRONG,
+                        STRING_OF("%s: %s", plan->name, part_is_chat(plan) ? _("a chat") : _(plan->title)));
     fflush(page.out);
 }
 
@@ -91,26 +83,9 @@ static void add_name(struct column *column, const struct screen *screen, const s
                text_of(is_primary ? STRING_OF(_("%s (primary)"), leader) : replica->name));
 }
 
-/* Other users may write meanwhile. A copied state counts for the last write that it contains. */
-static bool is_about_key(const struct history *history, const struct event *step, const char *key)
-{
-    if (step->kind == EVENT_RECOVER) { /* the racing writes have the numbers 1 and 2 */
-        return strcmp(key, race_key(step->seq > 2 ? WRITE_THIRD : WRITE_FIRST)) == 0;
-    }
-    return step->command != HISTORY_NONE && command_is_set(&history->commands[step->command]) &&
-           text_is(history_text(history, history->commands[step->command].key), key);
-}
-
 static void add_steps(struct column *column, const struct history *history, const char *name, const char *key)
 {
-    uint32_t process = names_find(&history->process_names, text_of(name));
-
-    for (size_t i = 0; process != HISTORY_NONE && i < history->processes[process].event_count; i++) {
-        uint32_t event = history->processes[process].events[i];
-        if (event_is_step(history, event) && is_about_key(history, &history->events[event], key)) {
-            column_add_step(column, history, event);
-        }
-    }
+    column_add_steps(column, history, names_find(&history->process_names, text_of(name)), key);
 }
 
 static void add_race(struct column *column, const struct screen *screen, const struct tally_replica *replica)
@@ -165,7 +140,7 @@ static void print_finding_of_race(const struct page *page, const struct race *ra
         print_finding(page, OUTCOME_HOLDS, _("the replicas agree: the backups copy the primary's order"));
     } else if (race->was_reversed && last->has_held_back) {
         print_finding(page, OUTCOME_HOLDS,
-                      STRING_OF(_("the replicas agree: %s held the early write back until its turn"),
+                      STRING_OF(_("the replicas agree: even after the swap, %s keeps the one order"),
                                 last->name));
     } else {
         print_finding(page, OUTCOME_HOLDS, _("the replicas agree"));
@@ -178,17 +153,25 @@ static void print_senders(const struct page *page, const struct race *race)
     const char *last = tally_last_replica(&race->tally)->name;
 
     if (!race->was_reversed) {
-        print_sentence(page, STYLE_PLAIN, _("Two clients write k1 = A and k1 = B."));
+        page_print_sentence(page, STYLE_PLAIN, _("Two clients write k1 = A and k1 = B."));
     } else if (race->plan->first_takes_sets) {
-        print_sentence(page, STYLE_PLAIN,
-                       STRING_OF(_("The leader numbers k1 = A and k1 = B. %s receives k1 = B first."), last));
+        page_print_sentence(page, STYLE_PLAIN,
+                            STRING_OF(_("The leader numbers k1 = A and k1 = B. One publisher, so all queues "
+                                        "agree. As a test, the lab swaps the two at %s."),
+                                      last));
     } else if ((race->plan->abilities & HAS_SEQUENCER) != 0) {
-        print_sentence(page, STYLE_PLAIN,
-                       STRING_OF(_("%s sends k1 = A, and %s sends k1 = B. The sequencer numbers them, but %s "
-                                   "receives #2 first."),
-                                 first, last, last));
+        page_print_sentence(
+            page, STYLE_PLAIN,
+            STRING_OF(_("%s sends k1 = A, and %s sends k1 = B. The sequencer numbers them. One publisher, so "
+                        "all queues agree. As a test, the lab swaps the two at %s."),
+                      first, last, last));
+    } else if (race->plan->has_broker) {
+        page_print_sentence(page, STYLE_PLAIN,
+                            STRING_OF(_("%s sends k1 = A while %s sends k1 = B. Two publishers, so the "
+                                        "broker may order each queue differently. The lab stages that."),
+                                      first, last));
     } else {
-        print_sentence(
+        page_print_sentence(
             page, STYLE_PLAIN,
             STRING_OF(_("%s sends k1 = A, and %s sends k1 = B. Each receives its own write first."), first,
                       last));
@@ -198,7 +181,8 @@ static void print_senders(const struct page *page, const struct race *race)
 static void print_race(const struct screen *screen)
 {
     if (part_is_chat(screen->race->plan)) {
-        print_sentence(&screen->page, STYLE_PLAIN, _("Two users post A and B in the channel demo at once."));
+        page_print_sentence(&screen->page, STYLE_PLAIN,
+                            _("Two users post A and B in the channel demo at once."));
         print_replicas(screen, add_name);
         print_replicas(screen, add_posts);
     } else {
@@ -217,9 +201,9 @@ static void print_loss(const struct screen *screen)
     const struct page *page = &screen->page;
     const struct tally_replica *last = tally_last_replica(&screen->race->tally);
 
-    print_sentence(page, STYLE_PLAIN,
-                   STRING_OF(_("Then a client writes k2 = C, and the network loses the packet for %s."),
-                             last->name));
+    page_print_sentence(page, STYLE_PLAIN,
+                        STRING_OF(_("Then a client writes k2 = C, and the network loses the packet for %s."),
+                                  last->name));
     print_replicas(screen, add_third_write);
     if (!last->has_lost[WRITE_THIRD]) {
         print_finding(page, OUTCOME_UNKNOWN, _("the lab could not stage this loss"));
@@ -239,7 +223,7 @@ static void print_write_at_follower(const struct screen *screen)
     const struct page *page = &screen->page;
     const char *follower = tally_last_replica(&screen->race->tally)->name;
 
-    print_sentence(page, STYLE_PLAIN, STRING_OF(_("Then a client writes k2 = C at %s."), follower));
+    page_print_sentence(page, STYLE_PLAIN, STRING_OF(_("Then a client writes k2 = C at %s."), follower));
     print_replicas(screen, add_third_write);
     if (screen->race->was_refused) {
         print_finding(page, OUTCOME_VIOLATED,
@@ -257,15 +241,16 @@ static void print_failover(const struct screen *screen)
     const struct race *race = screen->race;
 
     if (race->new_leader == NULL) {
-        print_sentence(page, STYLE_PLAIN,
-                       STRING_OF(_("Then a partition isolates the leader, %s."), race->old_leader));
+        page_print_sentence(page, STYLE_PLAIN,
+                            STRING_OF(_("Then a partition isolates the leader, %s."), race->old_leader));
         print_finding(page, OUTCOME_UNKNOWN,
                       _("the lab timed out waiting for the election of another leader"));
         return;
     }
-    print_sentence(page, STYLE_PLAIN,
-                   STRING_OF(_("Then a partition isolates the leader, %s. A client writes k2 = C."),
-                             race->old_leader));
+    page_print_sentence(page, STYLE_PLAIN,
+                        STRING_OF(_("Then a partition isolates the leader, %s, until the others elect a new "
+                                    "one. A client writes k2 = C."),
+                                  race->old_leader));
     print_replicas(screen, add_third_write);
     if (tally_has_arrived(&race->tally, WRITE_THIRD)) {
         print_finding(page, OUTCOME_HOLDS,
@@ -316,49 +301,22 @@ static void print_verdicts(const struct page *page, const struct report *report)
     fputc('\n', page->out);
 }
 
-static bool is_violated(const struct judgement *judgement, enum guarantee guarantee)
-{
-    return guarantee >= judgement->first && guarantee < judgement->end &&
-           judgement->verdicts[guarantee].outcome == OUTCOME_VIOLATED;
-}
-
-static bool is_broken_promise(const struct part_plan *plan, const struct judgement *judgement,
-                              enum guarantee guarantee)
-{
-    return (part_is_chat(plan) || part_promises(plan, guarantee)) && is_violated(judgement, guarantee);
-}
-
-/* Returns a violated guarantee that the part promises, or GUARANTEE_COUNT. Total order comes first: it is the
- * lesson of the parts that promise it, and a rule that breaks it also breaks others. */
-static enum guarantee find_broken_promise(const struct part_plan *plan, const struct judgement *judgement)
-{
-    if (is_broken_promise(plan, judgement, GUARANTEE_TOTAL)) {
-        return GUARANTEE_TOTAL;
-    }
-    for (enum guarantee g = 0; g < GUARANTEE_COUNT; g++) {
-        if (is_broken_promise(plan, judgement, g)) {
-            return g;
-        }
-    }
-    return GUARANTEE_COUNT;
-}
-
 /* ---- the whole screen ---- */
 
 enum race_outcome race_screen_end(const struct race *race, const struct report *report)
 {
     const struct screen screen = {.page = open_page(), .race = race, .history = &report->history};
     const struct page *page = &screen.page;
-    enum guarantee broken = find_broken_promise(race->plan, &report->judgement);
+    enum guarantee broken = part_broken_promise(race->plan, &report->judgement, GUARANTEE_COUNT);
     unsigned missing = race_count_missing(race);
 
     print_race(&screen);
     print_sequel(&screen);
     print_verdicts(page, report);
     if (broken != GUARANTEE_COUNT) {
-        print_sentence(page, STYLE_BAD,
-                       STRING_OF(_("%s promises \"%s\", and it broke that promise."), race->plan->name,
-                                 guarantee_title(broken)));
+        page_print_sentence(page, STYLE_BAD,
+                            STRING_OF(_("%s promises \"%s\", and it broke that promise."), race->plan->name,
+                                      guarantee_title(broken)));
         page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(broken),
                          buffer_text(&report->judgement.verdicts[broken].story));
         return RACE_NOT_AS_PROMISED;
@@ -367,7 +325,7 @@ enum race_outcome race_screen_end(const struct race *race, const struct report *
     if (missing > 0) {
         race_screen_warn(STRING_OF(_("%u of %u writes did not reach all replicas."), missing,
                                    tally_count_sent(&race->tally)));
-        if (!race->lacks_coordinator) {
+        if (!race->cannot_order) {
             race_screen_warn(_("Either a member is down or slow, or the rule holds commands back."));
         }
         return RACE_CANNOT_TELL;
@@ -379,5 +337,5 @@ void race_screen_warn(const char *sentence)
 {
     const struct page page = open_page();
 
-    print_sentence(&page, STYLE_DOUBT, sentence);
+    page_print_sentence(&page, STYLE_DOUBT, sentence);
 }

@@ -9,13 +9,14 @@
 
 #include <unistd.h>
 
-#define TURN_MS     10
-#define PATIENCE_MS 8000  /* the longest wait without progress */
-#define IN_VAIN_MS  1500  /* the wait for a write that a dead coordinator cannot order */
-#define NOTICE_MS   300   /* members look at the faults file every 100 ms */
-#define LINGER_MS   500   /* the wait for a duplicate, or for a rule that sends a lost datagram again */
-#define START_MS    45000 /* the longest wait for members that are starting, perhaps with RabbitMQ */
-#define SETTLE_MS   15000 /* the longest wait for a leader, and for members that catch up */
+#define TURN_MS      10
+#define PATIENCE_MS  8000  /* the longest wait without progress */
+#define IN_VAIN_MS   1500  /* the wait for a write that the group cannot order */
+#define NOTICE_MS    300   /* members look at the faults file every 100 ms */
+#define LINGER_MS    500   /* the wait for a duplicate, or for a rule that sends a lost datagram again */
+#define START_MS     45000 /* the longest wait for members that are starting, perhaps with RabbitMQ */
+#define RECONNECT_MS 7000  /* a member calls a lost broker at least every 5 s */
+#define SETTLE_MS    15000 /* the longest wait for a leader, and for members that catch up */
 
 #define LOSS        0.5
 #define SEEDS_MAX   10000 /* with five replicas, one seed in 32 is suitable */
@@ -62,7 +63,7 @@ static void pause_for(struct race *race, uint64_t ms)
 
 static uint64_t limit_for_writes(const struct race *race)
 {
-    return race->lacks_coordinator ? IN_VAIN_MS : PATIENCE_MS;
+    return race->cannot_order ? IN_VAIN_MS : PATIENCE_MS;
 }
 
 unsigned race_count_missing(const struct race *race)
@@ -106,6 +107,9 @@ static unsigned count_starting_members(const struct race *race)
 
 static bool has_settled(const struct race *race)
 {
+    if (readiness_lacks_majority(&race->readiness) || readiness_has_lost_broker(&race->readiness)) {
+        return true; /* waiting would change nothing */
+    }
     return readiness_has_leader(&race->readiness) && readiness_has_caught_up(&race->readiness);
 }
 
@@ -133,9 +137,15 @@ void race_await_group(struct race *race)
 {
     unsigned total = (unsigned)race->members.count;
     struct patience patience = patience_begin(race->host.time_ms);
+    struct patience reconnection = patience;
 
     while (turn_within(race, &patience, START_MS) && count_starting_members(race) > 0) {
         progress_draw(_("waiting for the group"), total - count_starting_members(race), total);
+        if (!readiness_has_lost_broker(&race->readiness)) {
+            reconnection = patience_begin(race->host.time_ms);
+        } else if (!turn_within(race, &reconnection, RECONNECT_MS)) {
+            break;
+        }
     }
     progress_clear();
     patience = patience_begin(race->host.time_ms);
@@ -195,7 +205,7 @@ static void open_writer(struct race *race, enum race_write write, const char *ta
 /* Sends nothing after an interrupt or an error. */
 static void send_write(struct race *race, enum race_write write)
 {
-    if (turn(race)) {
+    if (race->host.interrupts == 0 && race->host.error.code == ERROR_NONE) {
         writer_send(&race->writers[write], race_key(write), race_value(write));
         race->tally.is_sent[write] = true;
     }
@@ -273,8 +283,9 @@ static bool release_in_two_orders(struct race *race)
     return held_list_is_done(&race->held);
 }
 
-/* The lab chooses the order at each node, so the result does not depend on the machine's speed. The second
- * write begins when the first is in transit, so a part that numbers them gives the first the lower number. */
+/* The lab chooses the order at each node, so the result does not depend on the machine's speed. A part that
+ * numbers the writes must give the first the lower number. Elsewhere they overlap: a write that RabbitMQ has
+ * confirmed cannot be overtaken. */
 static void race_with_holds(struct race *race)
 {
     const struct tally *tally = &race->tally;
@@ -286,9 +297,10 @@ static void race_with_holds(struct race *race)
     holding.hold = "all";
     change_network(race, holding);
     send_write(race, WRITE_FIRST);
-    bool is_held = await_held(race, WRITE_FIRST);
+    bool may_arrive = !race->plan->agrees || await_held(race, WRITE_FIRST);
     send_write(race, WRITE_SECOND);
-    if (is_held && tally->replica_count > 1 && await_held(race, WRITE_SECOND)) {
+    if (may_arrive && tally->replica_count > 1 && await_held(race, WRITE_FIRST) &&
+        await_held(race, WRITE_SECOND)) {
         race->was_reversed = release_in_two_orders(race);
     }
     change_network(race, calm);
@@ -421,18 +433,21 @@ static void await_answers(struct race *race)
     }
 }
 
+static const char *find_new_leader(const struct race *race)
+{
+    const char *leader = readiness_leader(&race->readiness);
+
+    return leader != NULL && strcmp(leader, race->old_leader) != 0 ? leader : NULL;
+}
+
 /* Returns NULL if no other member is elected in time. */
 static const char *await_new_leader(struct race *race)
 {
     struct patience patience = patience_begin(race->host.time_ms);
 
-    while (turn_within(race, &patience, SETTLE_MS)) {
-        const char *leader = readiness_leader(&race->readiness);
-        if (leader != NULL && strcmp(leader, race->old_leader) != 0) {
-            return leader;
-        }
+    while (turn_within(race, &patience, SETTLE_MS) && find_new_leader(race) == NULL) {
     }
-    return NULL;
+    return find_new_leader(race);
 }
 
 /* The lab cannot kill a container. To the other members, an isolated leader looks the same as a dead one. */
@@ -447,12 +462,13 @@ static void write_after_failover(struct race *race)
     partitioned.partition = buffer_string(&sides);
     change_network(race, partitioned);
     race->new_leader = await_new_leader(race);
+    change_network(race, calm); /* the partition's lines would push the election off the screen of `up` */
     if (race->new_leader != NULL) {
         send_write(race, WRITE_THIRD);
         await_writes(race);
-        race->new_leader = await_new_leader(race); /* a rival may have outbid the first winner */
+        const char *rival = find_new_leader(race); /* it may have outbid the first winner */
+        race->new_leader = rival != NULL ? rival : race->new_leader;
     }
-    change_network(race, calm);
     buffer_free(&sides);
 }
 

@@ -21,7 +21,7 @@ enum race_sequel {
     SEQUEL_NONE,     /* there is no third write */
     SEQUEL_LOSS,     /* the network loses its packet for the last replica */
     SEQUEL_FOLLOWER, /* a client sends it to the last replica, which is a follower */
-    SEQUEL_FAILOVER  /* it is sent while a partition isolates the leader */
+    SEQUEL_FAILOVER  /* it is sent after a partition has deposed the leader */
 };
 
 struct race {
@@ -36,7 +36,7 @@ struct race {
     struct run_host host;
     struct group_log log;
     struct readiness readiness;
-    bool lacks_coordinator; /* the one member that can order writes is down */
+    bool cannot_order; /* the sequencer, the leader of Parte 4, or the majority of Paxos is down */
 
     /* The results. */
 

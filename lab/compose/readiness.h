@@ -39,6 +39,12 @@ bool readiness_has_exited(const struct readiness *readiness, size_t member);
 /* True if the members have not started yet, because their RabbitMQ does not accept connections. */
 bool readiness_awaits_broker(const struct readiness *readiness);
 
+/* True if each member that runs has lost its connection to RabbitMQ, and no broker is starting. */
+bool readiness_has_lost_broker(const struct readiness *readiness);
+
+/* True if at least half of the acceptors of Paxos are down. */
+bool readiness_lacks_majority(const struct readiness *readiness);
+
 /* False while a member that runs may still log the commands of an earlier start. */
 bool readiness_has_caught_up(const struct readiness *readiness);
 

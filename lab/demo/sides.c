@@ -14,17 +14,6 @@ static enum side_stage stage_of_command(const struct history *history, uint32_t 
                : SIDE_RACE;
 }
 
-enum side_stage side_stage_of(const struct side *side, uint32_t event)
-{
-    const struct history *history = &side->report.history;
-    const struct event *line = &history->events[event];
-
-    if (line->kind == EVENT_RECOVER) { /* the racing writes have the numbers 1 and 2 */
-        return line->seq > 2 ? SIDE_THIRD_WRITE : SIDE_RACE;
-    }
-    return stage_of_command(history, line->command);
-}
-
 static const struct difference *find_key(const struct history *history, const struct difference *keys,
                                          size_t count, const char *key)
 {
@@ -206,34 +195,21 @@ bool side_read(struct side *side)
     return went_well;
 }
 
-static bool is_broken(const struct side *side, enum promise promise)
+enum guarantee side_broken_promise(const struct side *side)
 {
-    const struct promise_column *column = &promise_columns[promise];
+    const struct run_options *run = &side->run;
     /* Such a part promises delivery only if its coordinator returns. */
-    bool has_stopped = side->run.experiment == EXPERIMENT_CRASH && !run_expects_third_write(&side->run);
+    bool has_stopped = run->experiment == EXPERIMENT_CRASH && !run_expects_third_write(run);
+    /* Across a partition, only a part that needs a majority promises anything. */
+    bool is_judged = run->experiment == EXPERIMENT_PARTITION
+                         ? side->partition.outcome != PARTITION_UNKNOWN && run_needs_majority(run)
+                         : side->findings[SIDE_RACE] != FINDING_UNKNOWN;
 
-    if (column->kind != RUN_NETWORK || (promise == PROMISE_DELIVERY && has_stopped)) {
-        return false;
+    if (!is_judged) {
+        return GUARANTEE_COUNT;
     }
-    return part_plan_keeps(side->plan, promise) &&
-           side->report.judgement.verdicts[column->guarantee].outcome == OUTCOME_VIOLATED;
-}
-
-enum promise side_broken_promise(const struct side *side)
-{
-    enum promise promise = 0;
-
-    if (side->findings[SIDE_RACE] == FINDING_UNKNOWN && side->partition.outcome == PARTITION_UNKNOWN) {
-        return PROMISE_COUNT;
-    }
-    /* Total order comes first: the race tests it, and a rule that violates it also violates others. */
-    if (is_broken(side, PROMISE_TOTAL)) {
-        return PROMISE_TOTAL;
-    }
-    while (promise < PROMISE_COUNT && !is_broken(side, promise)) {
-        promise++;
-    }
-    return promise;
+    return part_broken_promise(side->plan, &side->report.judgement,
+                               has_stopped ? GUARANTEE_DELIVERY : GUARANTEE_COUNT);
 }
 
 bool side_is_unexpected(const struct side *side)
@@ -250,7 +226,7 @@ bool side_is_unexpected(const struct side *side)
         return true;
     }
     return partition_is_unexpected(&side->partition, &side->run) ||
-           side_broken_promise(side) != PROMISE_COUNT;
+           side_broken_promise(side) != GUARANTEE_COUNT;
 }
 
 /* ---- JSON ---- */

@@ -61,14 +61,11 @@ struct sides {
  * unknown for another reason than the machine's speed. */
 bool side_read(struct side *side);
 
-/* The stage in which a step of a replica happened. */
-enum side_stage side_stage_of(const struct side *side, uint32_t event);
-
 /* The value of x with which a replica ends, in `texts`, or NAMES_NONE. */
 uint32_t side_final_value(const struct side *side, uint32_t replica);
 
-/* A promise that the part has broken, or PROMISE_COUNT. */
-enum promise side_broken_promise(const struct side *side);
+/* A promise that the part has broken, or GUARANTEE_COUNT. */
+enum guarantee side_broken_promise(const struct side *side);
 
 /* True if the part has broken a promise, or if a finding contradicts its design. */
 bool side_is_unexpected(const struct side *side);

@@ -88,14 +88,6 @@ static const char *name_of(char room[NAME_MAX_SIZE], const struct side *side)
     return room;
 }
 
-static void print_sentence(const struct page *page, enum style style, const char *sentence)
-{
-    page_set_style(page, style);
-    page_print_wrapped(page, text_of(sentence), 0, 0);
-    page_set_style(page, STYLE_PLAIN);
-    fputc('\n', page->out);
-}
-
 /* ---- rows with a column for each part, or for each replica ---- */
 
 static void print_for_parts(const struct page *page, const struct sides *sides,
@@ -159,32 +151,15 @@ static void add_cause(struct column *column, const struct side *side)
     }
 }
 
-static void add_steps(struct column *column, const struct side *side, uint32_t replica, enum side_stage stage)
-{
-    const struct history *history = &side->report.history;
-    const struct process *process = &history->processes[replica];
-    size_t count_before = column->count;
-
-    for (size_t i = 0; i < process->event_count; i++) {
-        uint32_t event = process->events[i];
-        if (event_is_step(history, event) && side_stage_of(side, event) == stage) {
-            column_add_step(column, history, event);
-        }
-    }
-    if (column->count == count_before) {
-        column_add(column, STYLE_FAINT, text_of(_("(nothing)")));
-    }
-}
-
 static void add_race(struct column *column, const struct side *side, uint32_t replica)
 {
     column_add(column, STYLE_FAINT, history_process_name(&side->report.history, replica));
-    add_steps(column, side, replica, SIDE_RACE);
+    column_add_steps(column, &side->report.history, replica, EXPERIMENT_RACE_KEY);
 }
 
 static void add_third_write(struct column *column, const struct side *side, uint32_t replica)
 {
-    add_steps(column, side, replica, SIDE_THIRD_WRITE);
+    column_add_steps(column, &side->report.history, replica, EXPERIMENT_THIRD_KEY);
 }
 
 static void add_final_value(struct column *column, const struct side *side, uint32_t replica)
@@ -419,24 +394,24 @@ static void print_balance(const struct page *page, const struct sides *sides)
 static void print_surprise(const struct page *page, const struct side *side)
 {
     const char *name = side->plan->name;
-    enum promise broken = side_broken_promise(side);
+    enum guarantee broken = side_broken_promise(side);
 
-    if (broken != PROMISE_COUNT) {
-        print_sentence(page, STYLE_BAD,
-                       STRING_OF(_("%s promises \"%s\", and it broke that promise."), name,
-                                 _(promise_title(broken))));
+    if (broken != GUARANTEE_COUNT) {
+        page_print_sentence(page, STYLE_BAD,
+                            STRING_OF(_("%s promises \"%s\", and it broke that promise."), name,
+                                      guarantee_title(broken)));
     } else if (side_is_unexpected(side)) {
-        print_sentence(page, STYLE_DOUBT,
-                       STRING_OF(_("The original rule of %s gives a different result."), name));
+        page_print_sentence(page, STYLE_DOUBT,
+                            STRING_OF(_("The original rule of %s gives a different result."), name));
     }
     if (side->obstacle[0] != '\0') {
-        print_sentence(page, STYLE_DOUBT, STRING_OF("? %s: %s", name, side->obstacle));
+        page_print_sentence(page, STYLE_DOUBT, STRING_OF("? %s: %s", name, side->obstacle));
     }
 }
 
 static bool can_be_weighed(const struct side *side)
 {
-    return side->obstacle[0] == '\0' && side_broken_promise(side) == PROMISE_COUNT;
+    return side->obstacle[0] == '\0' && side_broken_promise(side) == GUARANTEE_COUNT;
 }
 
 /* ---- a partition ---- */
@@ -510,19 +485,20 @@ static void add_fates(struct column *column, const struct side *side)
 
 static void print_partition(const struct page *page, const struct sides *sides)
 {
-    print_sentence(page, STYLE_PLAIN,
-                   _("A partition isolates the leader. The others time out, and elect a new one. One client "
-                     "writes A at the old leader, and another writes B at the new one."));
+    page_print_sentence(
+        page, STYLE_PLAIN,
+        _("A partition isolates the leader. The others time out, and elect a new one. One client "
+          "writes A at the old leader, and another writes B at the new one."));
     print_for_parts(page, sides, add_answers);
 
     fputc('\n', page->out);
-    print_sentence(page, STYLE_PLAIN, _("Then the partition heals."));
+    page_print_sentence(page, STYLE_PLAIN, _("Then the partition heals."));
     print_for_parts(page, sides, add_fates);
 
     fputc('\n', page->out);
-    print_sentence(page, STYLE_PLAIN,
-                   _("A timeout cannot tell a dead leader from an isolated one. But only one side can "
-                     "have a majority. The cost of requiring it: the other side cannot write."));
+    page_print_sentence(page, STYLE_PLAIN,
+                        _("A timeout cannot tell a dead leader from an isolated one. But only one side can "
+                          "have a majority. The cost of requiring it: the other side cannot write."));
     fputc('\n', page->out);
 }
 
@@ -568,7 +544,7 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
 
 static void print_race(const struct page *page, const struct sides *sides)
 {
-    print_sentence(page, STYLE_PLAIN, heading_of_race(sides));
+    page_print_sentence(page, STYLE_PLAIN, heading_of_race(sides));
     print_for_parts(page, sides, add_title);
     if (sides->experiment == EXPERIMENT_RACE) {
         print_for_parts(page, sides, add_cause);
@@ -579,13 +555,13 @@ static void print_race(const struct page *page, const struct sides *sides)
 
     if (sides->experiment != EXPERIMENT_RACE) {
         fputc('\n', page->out);
-        print_sentence(page, STYLE_PLAIN, heading_of_third_write(sides));
+        page_print_sentence(page, STYLE_PLAIN, heading_of_third_write(sides));
         print_for_replicas(page, sides, add_third_write);
         print_for_parts(page, sides, add_finding_of_third_write);
     }
 
     fputc('\n', page->out);
-    print_sentence(page, STYLE_PLAIN, heading_of_cost(sides));
+    page_print_sentence(page, STYLE_PLAIN, heading_of_cost(sides));
     print_for_parts(page, sides, sides->lists_sizes ? add_cost_by_size : add_cost);
     if (shows_paxos(sides) && !sides->lists_sizes) {
         page_print(page, STYLE_FAINT,

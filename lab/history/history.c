@@ -236,7 +236,7 @@ int64_t history_find_unlogged_seq(const struct history *history, int64_t seq)
             seq--;
         }
     }
-    return MAX(seq, 0);
+    return seq > history->omitted_seq ? seq : 0;
 }
 
 const struct operation *history_operation_of(const struct history *history, uint32_t command)

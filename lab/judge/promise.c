@@ -42,3 +42,19 @@ bool part_promises(const struct part_plan *plan, enum guarantee guarantee)
 {
     return part_plan_keeps(plan, promise_of(guarantee));
 }
+
+enum guarantee part_broken_promise(const struct part_plan *plan, const struct judgement *judgement,
+                                   enum guarantee excused)
+{
+    enum guarantee broken = GUARANTEE_COUNT;
+
+    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
+        bool is_promised = g != excused && (part_is_chat(plan) || part_promises(plan, g));
+        /* Total order comes first: a rule that violates it also violates others. */
+        bool comes_first = broken == GUARANTEE_COUNT || g == GUARANTEE_TOTAL;
+        if (is_promised && comes_first && judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
+            broken = g;
+        }
+    }
+    return broken;
+}

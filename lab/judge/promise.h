@@ -23,4 +23,8 @@ enum promise promise_of(enum guarantee guarantee);
 
 bool part_promises(const struct part_plan *plan, enum guarantee guarantee);
 
+/* Returns a violated guarantee that the part promises, other than `excused`; or GUARANTEE_COUNT. */
+enum guarantee part_broken_promise(const struct part_plan *plan, const struct judgement *judgement,
+                                   enum guarantee excused);
+
 #endif

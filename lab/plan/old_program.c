@@ -49,6 +49,31 @@ static const char *find_newer_source(const char *path, char *list)
     return NULL;
 }
 
+static bool is_built_after(const char *program, const struct stat *source)
+{
+    struct stat built;
+
+    return stat(program, &built) == 0 && !is_newer(&source->st_mtim, &built.st_mtim);
+}
+
+/* `folder` has the programs. The warning ends with the next build of the short program, or of the full one.
+ */
+static void warn_of_short_program(const struct part_plan *plan, const char *folder)
+{
+    const char *name = part_plan_program(plan);
+    const char *source = PATH_OF("%s/short.c", part_plan_folder(plan));
+    struct stat edited;
+
+    if (stat(PATH_OF("%s/../%s", folder, source), &edited) == 0 &&
+        !is_built_after(PATH_OF("%s/%s", folder, name), &edited) &&
+        !is_built_after(PATH_OF("%s/%s-short", folder, name), &edited)) {
+        fprintf(stderr,
+                _("lab: this was the full program, without your edit of %s.\n"
+                  "     To run that: make short && build/%s-short\n"),
+                source, name);
+    }
+}
+
 void run_warn_of_old_program(const struct run_options *options)
 {
     const char *program = part_plan_program(part_plan_find(options->part));
@@ -67,13 +92,15 @@ void run_warn_of_old_program(const struct run_options *options)
                 folder, program, strcmp(program, "paxos") == 0 ? "" : "-*");
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; source == NULL && i < found.gl_pathc; i++) {
-        if (file_read(found.gl_pathv[i], LIST_MAX, &list) == 0) {
+        bool is_short_program = strcmp(basename(found.gl_pathv[i]), "short.d") == 0;
+        if (!is_short_program && file_read(found.gl_pathv[i], LIST_MAX, &list) == 0) {
             source = find_newer_source(found.gl_pathv[i], buffer_string(&list));
         }
     }
     if (source != NULL) {
         fprintf(stderr, _("lab: %s has changed since the program was built: run make all\n"), source);
     }
+    warn_of_short_program(part_plan_find(options->part), folder);
     globfree(&found);
     buffer_free(&list);
 }

@@ -142,3 +142,32 @@ void column_add_step(struct column *column, const struct history *history, uint3
     column_add(column, style, buffer_text(&step));
     buffer_free(&step);
 }
+
+/* A copied state counts for the last command that it contains. */
+static bool is_about_key(const struct history *history, const struct event *step, const char *key)
+{
+    uint32_t command = step->command;
+
+    for (size_t i = 0; step->kind == EVENT_RECOVER && i < history->numbered_count; i++) {
+        if (history->numbered[i].seq <= step->seq) {
+            command = history->numbered[i].command;
+        }
+    }
+    return command != HISTORY_NONE && command_is_set(&history->commands[command]) &&
+           text_is(history_text(history, history->commands[command].key), key);
+}
+
+void column_add_steps(struct column *column, const struct history *history, uint32_t replica, const char *key)
+{
+    size_t count_before = column->count;
+
+    for (size_t i = 0; replica != HISTORY_NONE && i < history->processes[replica].event_count; i++) {
+        uint32_t event = history->processes[replica].events[i];
+        if (event_is_step(history, event) && is_about_key(history, &history->events[event], key)) {
+            column_add_step(column, history, event);
+        }
+    }
+    if (column->count == count_before) {
+        column_add(column, STYLE_FAINT, text_of(_("(nothing)")));
+    }
+}

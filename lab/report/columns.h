@@ -35,6 +35,10 @@ bool event_is_step(const struct history *history, uint32_t event);
 /* Adds a cell such as "deliver #2 x = 1". Any other step than a delivery stands out. */
 void column_add_step(struct column *column, const struct history *history, uint32_t event);
 
+/* Adds the replica's steps that are about writes of this key, or "(nothing)". Accepts HISTORY_NONE. */
+void column_add_steps(struct column *column, const struct history *history, uint32_t replica,
+                      const char *key);
+
 /* A value of `texts` as a user types it: a single word has no quotes. */
 struct text value_as_typed(const struct history *history, uint32_t value);
 

@@ -64,6 +64,14 @@ void page_print_wrapped(const struct page *page, struct text text, size_t column
     print_between(page, text, column, indent, page->width > 0 ? page->width - 1 : LINE_WIDTH);
 }
 
+void page_print_sentence(const struct page *page, enum style style, const char *sentence)
+{
+    page_set_style(page, style);
+    page_print_wrapped(page, text_of(sentence), 0, 0);
+    page_set_style(page, STYLE_PLAIN);
+    fputc('\n', page->out);
+}
+
 void page_print_line(const struct page *page, struct text text, size_t column, size_t indent)
 {
     print_between(page, text, column, indent, page->width > 0 ? page->width - 1 : SIZE_MAX);

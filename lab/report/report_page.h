@@ -27,6 +27,9 @@ void page_print_padded(const struct page *page, const char *text, size_t width);
 /* Wraps `text`, which begins at `column`. Further lines are indented by `indent`. */
 void page_print_wrapped(const struct page *page, struct text text, size_t column, size_t indent);
 
+/* Prints a wrapped sentence on lines of its own. */
+void page_print_sentence(const struct page *page, enum style style, const char *sentence);
+
 /* As page_print_wrapped, but wraps only on a terminal. */
 void page_print_line(const struct page *page, struct text text, size_t column, size_t indent);
 

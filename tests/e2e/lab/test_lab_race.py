@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -170,7 +171,10 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         stop_all([sequencer, *nodes])
         sequencer = store.start("sequencer", "sequencer")
         nodes, targets = start_nodes(store)
-        check_as_first(folder.race("parte3", NODES, targets), screen)
+        second = folder.race("parte3", NODES, targets)
+        check_as_first(second, screen)
+        numbers = [str(event["seq"]) for event in folder.events("send") if event["node"] == "sequencer"]
+        assert set(re.findall(r"#(\d+)", second.text)) == set(numbers[-2:]) != {"1", "2"}, second
         status, out, _ = lab("compare", **folder.settings)
         assert status == 2 and "has run before" in out and out.endswith("docker compose down -v\n\n"), out
 
@@ -260,6 +264,33 @@ def test_the_learners_of_paxos_agree_across_a_failover():
         cluster.start().leader()
         folder.list_members()
         check_as_first(folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers), screen)
+
+
+def test_the_demo_says_that_paxos_lacks_a_majority():
+    with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
+        cluster.start().leader()
+        folder.list_members()
+        for acceptor in cluster.acceptors[1:]:
+            acceptor.kill()
+        proposers = cluster.environment()["PROPOSERS"]
+        screen = folder.race("paxos", ["learner-1", "learner-2"], is_served=False, PROPOSERS=proposers)
+        assert screen.status == 2 and screen.fits() and "Without a majority" in screen.words, screen
+        assert "compose start acceptor-2" in screen.words and "the rule" not in screen.words, screen
+
+
+def test_the_demo_says_that_the_broker_is_gone():
+    with Folder() as folder, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        url = f"amqp://127.0.0.1:{closed.getsockname()[1]}"
+        settings = {"NODE_ID": "node1", "RPC_HOST": "127.0.0.1", "RPC_PORT": "0", "AMQP_URL": url}
+        environment = os.environ | folder.settings | settings
+        with subprocess.Popen([program("parte2")], env=environment, stderr=subprocess.DEVNULL) as node:
+            try:
+                wait_until((folder.path / "node1.lock").exists, "the node's start")
+                screen = folder.race("parte2", ["node1"], is_served=False)
+            finally:
+                node.kill()
+    assert screen.status == 2 and screen.fits() and "no member can reach RabbitMQ" in screen.words, screen
 
 
 def long_paxos_survives_the_kill_that_its_demo_proposes():
@@ -451,6 +482,7 @@ def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
         assert [line.strip() for line in lines if line.startswith("  ")] == [
             "docker compose run --rm demo",
             "docker compose run --rm prompt",
+            "docker compose run --rm short",
             "docker compose run --rm compare",
         ]
         assert (folder.path / "members").read_text().split() == NODES

@@ -6,7 +6,7 @@ import re
 POINTS = {
     "parte1": r"lost k2 = C ✗ node3 misses the write",
     "parte2": r"lost k2 = C deliver k2 = C ✓ the packet is sent again",
-    "parte3": r"hold #2 k1 = B .* node3 held the early write back",
+    "parte3": r"One publisher.* the lab swaps the two at node3.* hold #\d+ k1 = B",
     "parte4": r"✗ follower2 refuses",
     "paxos": r"isolates the leader, (proposer-\d).* k2 = C ✓ a majority elects (?!\1)",
     "parte5": r"server\d \(primary\).*( store post [AB]){6} ✓ .* compose kill server\d",

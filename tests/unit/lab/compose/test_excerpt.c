@@ -50,6 +50,7 @@ static void the_excerpt_has_the_commands_of_the_race_and_those_between_them(void
     const struct excerpt_period race = {10 * SECOND_US, 20 * SECOND_US};
     char folder[] = P_tmpdir "/ordem-XXXXXX";
     struct buffer excerpt = {0};
+    int64_t omitted_seq;
     struct error error;
 
     (void)state;
@@ -57,12 +58,14 @@ static void the_excerpt_has_the_commands_of_the_race_and_those_between_them(void
     const char *log_path = PATH_OF("%s/" GROUP_LOG, folder);
     const char *path = PATH_OF("%s/excerpt", folder);
     write_group_log(log_path);
-    assert_int_equal(excerpt_write(folder, race, path, &error), 0);
+    assert_int_equal(excerpt_write(folder, race, path, &omitted_seq, &error), 0);
+    assert_int_equal(omitted_seq, 1);
     assert_int_equal(file_read(path, EXCERPT_MAX, &excerpt), 0);
     for (size_t i = 0; i < COUNT_OF(commands); i++) {
         bool is_kept = strstr(buffer_string(&excerpt), STRING_OF("\"%s\"", commands[i].uuid)) != NULL;
         assert_int_equal(is_kept, commands[i].is_kept);
     }
+    assert_non_null(strstr(buffer_string(&excerpt), "\"first\",\"seq\":2}"));
     buffer_free(&excerpt);
     unlink(log_path);
     unlink(path);
