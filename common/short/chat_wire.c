@@ -170,8 +170,8 @@ static bool is_name_or_empty(const char *name)
 
 static const char *name_rule(void)
 {
-    return _("a name has up to 64 bytes, no slashes, control characters or outer spaces, "
-             "and is not servers, . or ..");
+    return _("a name has up to 64 bytes, no slashes, control characters or outer spaces; "
+             "\"servers\", \".\" and \"..\" are reserved");
 }
 
 void setting_require_name(const char *variable, const char *name)

@@ -24,7 +24,7 @@ void replication_miss_broker(struct replication *replication)
 {
     const struct replication_options *options = &replication->options;
 
-    if (options->names == NULL || options->majority) {
+    if (!uses_in_sync_sets(replication)) {
         return; /* a volume or a majority already excludes a second primary */
     }
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {

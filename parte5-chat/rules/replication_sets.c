@@ -59,7 +59,7 @@ static unsigned find_server(const struct replication *replication, struct text n
 void replication_add_names(const struct replication *replication, uint64_t servers, const char *between,
                            struct buffer *names)
 {
-    for (unsigned server = 1; server <= SERVERS_MAX && replication->options.names != NULL; server++) {
+    for (unsigned server = 1; server <= SERVERS_MAX && !uses_volume(replication); server++) {
         if (servers & SERVER_BIT(server)) {
             add_name(names, replication->options.names[server], between);
         }
@@ -75,7 +75,7 @@ uint64_t replication_last_set(const struct replication *replication, struct buff
     struct text set = reign != NULL ? reign->body : (struct text){0};
     uint64_t servers = 0;
 
-    if (set.length == 0 || replication->options.names == NULL || replication->options.majority) {
+    if (set.length == 0 || !uses_in_sync_sets(replication)) {
         return all_servers(replication);
     }
     while (set.length > 0) {
@@ -112,7 +112,7 @@ bool replication_has_all(const struct replication *replication)
     if (!replication_is_enough(replication, present_servers(replication))) {
         return false;
     }
-    if (replication->options.majority || replication->options.names == NULL || replication->gives_up) {
+    if (!uses_in_sync_sets(replication) || replication->gives_up) {
         return true;
     }
     return (replication_last_set(replication, NULL) & (replication->vouching | self)) != 0 ||

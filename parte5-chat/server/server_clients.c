@@ -5,31 +5,15 @@
  * primary, it answers with possibly stale data, so reads continue while no server can write. */
 #include "parte5-chat/server/server.h"
 
-#include "common/base/container_of.h"
-#include "common/config.h"
-#include "common/system/clock.h"
 #include "parte5-chat/wire/refusal.h"
 #include "parte5-chat/wire/ticket.h"
 
-#include <inttypes.h>
-#include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <utlist.h>
 
 #define HISTORY_DEFAULT 50
 
-struct client_request {
-    struct chat_message *message;
-    const struct text *frames; /* the envelope, then the encoded message */
-    size_t count;
-    bool forwarded; /* it came through a backup */
-};
-
-/* Returns the id by which a retry is recognised: the client's, or else that of the broker's ticket. Without
- * both, returns a new one. */
-static struct uuid id_of(const struct client_request *request)
+struct uuid client_request_id(const struct client_request *request)
 {
     struct ticket ticket;
     struct uuid id = {0};
@@ -54,7 +38,7 @@ static bool is_applied(const struct server *server, struct text request_id)
     return request_id.length > 0 && chat_find_request(&server->chat, request_id) != NULL;
 }
 
-static void refuse(struct server *server, const struct client_request *request, const char *why)
+void server_refuse(struct server *server, const struct client_request *request, const char *why)
 {
     struct chat_message refusal = chat_message_refusal(request->message, why);
 
@@ -132,41 +116,6 @@ static void answer_read(struct server *server, const struct client_request *requ
     }
     reply(server, request, &answer);
     chat_message_free(&answer);
-}
-
-/* ---- tokens ---- */
-
-/* Every request except `register` and `login` needs a token and acts for its user. A request may omit the
- * user. Checks the token and stores its user in the request. Returns false after refusing the request. */
-static bool check_token(struct server *server, const struct client_request *request)
-{
-    struct server_accounts *accounts = &server->accounts;
-    struct chat_message *message = request->message;
-    struct text *user = message->service == SERVICE_MESSAGE ? &message->source : &message->user;
-
-    if (!token_check(&accounts->key, message->token, clock_wall_us() / 1000000, accounts->token_user)) {
-        refuse(server, request, CHAT_LOGIN_AGAIN);
-        return false;
-    }
-    if (user->length > 0 && !text_is(*user, accounts->token_user)) {
-        refuse(server, request, "the token is another user's");
-        return false;
-    }
-    *user = text_of(accounts->token_user);
-    return true;
-}
-
-/* Returns no text if libjwt fails. */
-static struct text new_token(struct server *server, struct text user, struct token *token)
-{
-    struct error error;
-
-    if (token_make(&server->accounts.key, user, clock_wall_us() / 1000000, server->accounts.token_s, token,
-                   &error) != 0) {
-        log_say(&server->process.log, LOG_ERROR, "discard", "%s", error.text);
-        return (struct text){0};
-    }
-    return text_of(token->text);
 }
 
 /* ---- pending writes ---- */
@@ -260,7 +209,7 @@ static struct pending_write *add_pending(struct server *server, const struct cli
                                       .since_ms = server_rules_ms(server),
                                       .count = count};
     memcpy(pending->request_id, request_id.bytes, UUID_LENGTH);
-    if (message->service == SERVICE_LOGIN && server->accounts.on) {
+    if (message->service == SERVICE_LOGIN && server->accounts != NULL) {
         memcpy(pending->login_user, message->user.bytes, message->user.length);
     }
     texts_copy(pending->frames, (char *)(pending + 1), request->frames, count);
@@ -281,7 +230,7 @@ void server_answer_write(struct server *server, struct change *change)
     /* The token is for the user who logged in. change->user may differ, if a client has reused another user's
      * request id. */
     if (pending->login_user[0] != '\0') {
-        answer.token = new_token(server, text_of(pending->login_user), &token);
+        answer.token = server_new_token(server, text_of(pending->login_user), &token);
     }
     if (pending->has_client_id && (change->type == CHANGE_LOGIN || change->type == CHANGE_SUBSCRIBE)) {
         answer.seq = change->seq; /* the client's reader starts here */
@@ -294,34 +243,32 @@ void server_answer_write(struct server *server, struct change *change)
 
 /* ---- writes ---- */
 
-/* Submits a write at the leader. */
-static void submit_write(struct server *server, const struct client_request *request, struct change change)
+void server_submit_write(struct server *server, const struct client_request *request, struct change change)
 {
     struct replication_actions actions = {0};
-    struct uuid id = id_of(request);
+    struct uuid id = client_request_id(request);
     struct error error;
 
     if (server->disk != DISK_WRITABLE) {
-        refuse(server, request, server_refusal_reason(server));
+        server_refuse(server, request, server_refusal_reason(server));
         return;
     }
     change.request_id = text_of(id.text);
     struct pending_write *pending = add_pending(server, request, change.request_id);
     if (pending == NULL) {
-        refuse(server, request, "too many wait already");
+        server_refuse(server, request, CHAT_TOO_MANY);
         return;
     }
     change.timestamp_ms = server_now_ms(server);
     change.clock = lamport_send(&server->process.clock);
     if (replication_submit(&server->replication, &change, &actions, &error) != 0) {
         forget_pending(server, pending);
-        refuse(server, request, error.text);
+        server_refuse(server, request, error.text);
     }
     server_do_replication(server, &actions);
 }
 
-/* Returns true if this server may accept writes now. */
-static bool server_leads(const struct server *server)
+bool server_leads(const struct server *server)
 {
     return server->mode->may_serve(server) && replication_leads(&server->replication);
 }
@@ -329,13 +276,14 @@ static bool server_leads(const struct server *server)
 /* Forwards a request to the leader, unless a backup has forwarded it already. */
 static bool forward(struct server *server, const struct client_request *request)
 {
-    return !request->forwarded && server_forward(server, request->frames, request->count);
+    return server->replicated != NULL && !request->forwarded &&
+           server_forward(server, request->frames, request->count);
 }
 
-static void forward_or_refuse(struct server *server, const struct client_request *request)
+void server_forward_or_refuse(struct server *server, const struct client_request *request)
 {
     if (!forward(server, request)) {
-        refuse(server, request, server_refusal_reason(server));
+        server_refuse(server, request, server_refusal_reason(server));
     }
 }
 
@@ -346,7 +294,7 @@ static void forward_or_read(struct server *server, const struct client_request *
         return;
     }
     if (server->replication.awaited != 0) { /* the leader may be about to reconnect */
-        refuse(server, request, CHAT_NO_PRIMARY);
+        server_refuse(server, request, CHAT_NO_PRIMARY);
     } else {
         answer_read(server, request);
     }
@@ -375,222 +323,17 @@ static void answer_request(struct server *server, const struct client_request *r
         server_count_message(server);
     }
     if (request->message->service == SERVICE_REGISTER) {
-        refuse(server, request, "this chat has no passwords: login is all");
+        server_refuse(server, request, CHAT_NO_PASSWORDS);
     } else if (writes && leads) {
-        submit_write(server, request, change);
+        server_submit_write(server, request, change);
     } else if (writes) {
-        forward_or_refuse(server, request);
+        server_forward_or_refuse(server, request);
     } else if (request->forwarded && !leads) { /* a newer primary may have later changes */
-        refuse(server, request, CHAT_NO_PRIMARY);
+        server_refuse(server, request, CHAT_NO_PRIMARY);
     } else if (leads || backup_can_answer(server, request->message)) {
         answer_read(server, request);
     } else {
         forward_or_read(server, request);
-    }
-}
-
-/* ---- passwords ---- */
-
-/* With ACCOUNTS=passwords, the leader hashes the password of `register` and `login` in another thread
- * (passwords.c). Afterwards the server checks that it still leads. The content of these requests is never
- * logged. */
-
-#define PASSWORD_REQUEST_MAX 16384 /* bytes */
-
-/* A request whose password is being hashed. */
-struct password_request {
-    struct password_request *prev, *next;
-    struct password_task task;
-    struct server *server;
-    enum chat_service service;
-    struct uuid id;
-    char user[NAME_MAX_LENGTH + 1];
-    size_t count;
-    struct text frames[ZMQ_FRAMES_MAX]; /* the envelope and the request */
-    char *bytes;                        /* the frames' content; owned */
-};
-
-/* A JSON request leaves a copy of its password in `unpacked`. */
-static void wipe(struct chat_message *message)
-{
-    sodium_memzero(message->unpacked.bytes, message->unpacked.length);
-}
-
-static void free_frames(struct password_request *entry)
-{
-    sodium_memzero(entry->bytes, texts_length(entry->frames, entry->count));
-    free(entry->bytes);
-}
-
-static void copy_frames(struct password_request *entry, const struct client_request *request)
-{
-    entry->count = request->count;
-    entry->bytes = memory_new(texts_length(request->frames, request->count));
-    texts_copy(entry->frames, entry->bytes, request->frames, request->count);
-}
-
-static void forget_entry(struct password_request *entry)
-{
-    DL_DELETE(entry->server->accounts.hashing, entry);
-    free_frames(entry);
-    free(entry);
-}
-
-static bool has_password(const struct password_task *task, struct text password)
-{
-    return task->length == password.length &&
-           sodium_memcmp(task->password, password.bytes, password.length) == 0;
-}
-
-/* A retry receives the answer to the first attempt, so it must have the same password. */
-static struct password_request *find_retry(struct password_request *entry, const struct chat_message *message,
-                                           struct uuid id)
-{
-    for (; entry != NULL; entry = entry->next) {
-        bool is_same_request = entry->service == message->service && strcmp(id.text, entry->id.text) == 0 &&
-                               text_is(message->user, entry->user);
-        if (is_same_request && has_password(&entry->task, message->password)) {
-            return entry;
-        }
-    }
-    return NULL;
-}
-
-/* Returns true after refusing a login that comes too soon after wrong passwords. */
-static bool refuse_if_throttled(struct server *server, const struct client_request *request)
-{
-    uint64_t wait_ms =
-        accounts_wait_ms(&server->accounts.tries, request->message->user, clock_monotonic_ms());
-    char why[80];
-
-    if (wait_ms > 0) {
-        snprintf(why, sizeof why, "too many wrong passwords: try again in %" PRIu64 " s",
-                 (wait_ms + 999) / 1000);
-        refuse(server, request, why);
-    }
-    return wait_ms > 0;
-}
-
-static void finish_password_request(struct server *server, const struct client_request *request,
-                                    const struct password_task *task)
-{
-    struct change change;
-
-    (void)change_from_request(request->message, &change);
-    if (!server_leads(server)) {
-        refuse(server, request, CHAT_NO_PRIMARY);
-    } else if (task->no_memory) {
-        refuse(server, request, "no memory for that at this moment");
-    } else if (change.type == CHANGE_REGISTER) {
-        change.body = text_of(task->hash);
-        submit_write(server, request, change);
-    } else if (!refuse_if_throttled(server, request)) {
-        /* The delay is checked again here, or parallel guesses would bypass it. */
-        accounts_record(&server->accounts.tries, change.user, task->succeeded, clock_monotonic_ms());
-        if (task->succeeded) {
-            submit_write(server, request, change);
-        } else { /* one text for both causes, so that it does not reveal which users exist */
-            refuse(server, request, CHAT_WRONG_PASSWORD);
-        }
-    }
-}
-
-static void on_password_checked(struct password_task *task)
-{
-    struct password_request *entry = container_of(task, struct password_request, task);
-    struct chat_process *process = &entry->server->process;
-    const struct client_request request = {&process->received, entry->frames, entry->count};
-
-    if (!process->leaving &&
-        process_decode(process, CHAT_REQUEST, entry->frames[entry->count - 1], NULL) == 0) {
-        finish_password_request(entry->server, &request, task);
-    }
-    wipe(&process->received);
-    forget_entry(entry);
-}
-
-/* Queues the password for hashing. on_password_checked continues with the request. */
-static void check_password(struct server *server, const struct client_request *request)
-{
-    const struct chat_message *message = request->message;
-    struct passwords *passwords = &server->accounts.passwords;
-    const struct chat_topic *user = chat_find(server->chat.users, message->user);
-    struct text hash = user != NULL && user->registered != NULL ? user->registered->body : (struct text){0};
-    struct password_request *entry = memory_new(sizeof *entry);
-    struct error error;
-
-    *entry = (struct password_request){.server = server,
-                                       .service = message->service,
-                                       .id = id_of(request),
-                                       .task.on_done = on_password_checked};
-    text_copy(entry->user, sizeof entry->user, message->user);
-    copy_frames(entry, request);
-    DL_APPEND(server->accounts.hashing, entry);
-    int code;
-    if (message->service == SERVICE_REGISTER) {
-        code = passwords_hash(passwords, &entry->task, message->password, &error);
-    } else {
-        code = passwords_compare(passwords, &entry->task, message->password, hash, &error);
-    }
-    if (code != 0) {
-        forget_entry(entry);
-        refuse(server, request, error.text);
-    }
-}
-
-static void hear_password_request(struct server *server, const struct client_request *request)
-{
-    const struct chat_message *message = request->message;
-    struct uuid id = id_of(request);
-    struct password_request *retried = find_retry(server->accounts.hashing, message, id);
-    bool registers = message->service == SERVICE_REGISTER;
-    struct change change;
-
-    if (message->password.length == 0) {
-        refuse(server, request, CHAT_PASSWORD_NEEDED);
-    } else if (request->frames[request->count - 1].length > PASSWORD_REQUEST_MAX) {
-        refuse(server, request, "far more than a name and a password");
-    } else if (!server_leads(server)) {
-        forward_or_refuse(server, request);
-    } else if (retried != NULL) { /* the retry may have a new envelope */
-        free_frames(retried);
-        copy_frames(retried, request);
-    } else if (registers && is_applied(server, text_of(id.text)) && change_from_request(message, &change)) {
-        submit_write(server, request, change); /* a retry needs no second hash */
-    } else if (registers || !refuse_if_throttled(server, request)) {
-        check_password(server, request);
-    }
-}
-
-/* ---- entry points ---- */
-
-static int open_key(struct token_key *key, const char *folder, struct error *error)
-{
-    const char *secret = config_text("JWT_SECRET", NULL);
-
-    if (secret != NULL) {
-        return token_key_from_text(key, text_of(secret), error);
-    }
-    if (folder == NULL) {
-        return error_set(error, ERROR_CONFIG, "JWT_SECRET is not set: give all servers the same secret");
-    }
-    return token_key_from_folder(key, folder, error);
-}
-
-void server_open_accounts(struct server *server, const char *folder)
-{
-    static const char *const kinds[] = {"none", "passwords", NULL};
-    struct chat_process *process = &server->process;
-    struct server_accounts *accounts = &server->accounts;
-    struct error error;
-
-    accounts->on = process_read_choice(process, "ACCOUNTS", kinds) == 1;
-    accounts->token_s = 3600 * process_read_int(process, "TOKEN_HOURS", 1, 24 * 366, 8);
-    if (accounts->on) {
-        process_require(process, passwords_open(&accounts->passwords, &process->runtime.loop, &error),
-                        &error);
-        randombytes_buf(&accounts->tries.seed, sizeof accounts->tries.seed);
-        process_require(process, open_key(&accounts->key, folder, &error), &error);
     }
 }
 
@@ -615,14 +358,10 @@ void server_hear_client(struct server *server, const struct text *frames, size_t
     if (process_decode(&server->process, CHAT_REQUEST, frames[count - 1], &error) != 0 ||
         process_follow_client(&server->process, frames[count - 1], &error) != 0) {
         process_discard(&server->process, &error, "a client");
-        refuse(server, &request, error.text);
+        server_refuse(server, &request, error.text);
     } else if (server->mode == &server_shared && !server_leads(server)) { /* only the leader has data */
-        refuse(server, &request, CHAT_NO_PRIMARY);
-    } else if (server->accounts.on &&
-               (message->service == SERVICE_REGISTER || message->service == SERVICE_LOGIN)) {
-        hear_password_request(server, &request);
-        wipe(message);
-    } else if (!server->accounts.on || check_token(server, &request)) {
+        server_refuse(server, &request, CHAT_NO_PRIMARY);
+    } else if (server_admit(server, &request)) {
         answer_request(server, &request);
     }
 }

@@ -148,7 +148,7 @@ bool server_hear_clock(struct server *server, const struct chat_message *message
 void server_begin_clock_rounds(struct server *server)
 {
     const struct berkeley_options options = {.self = server->self,
-                                             .rtt_max_ms = server->patience_ms,
+                                             .rtt_max_ms = server->replication.options.patience_ms,
                                              .spread_max_ms = CLOCK_SPREAD_MS};
 
     berkeley_init(&server->clock.rounds, &options, server->replication.epoch);
@@ -197,7 +197,7 @@ void server_tick_clocks(struct server *server)
     }
     for (const struct berkeley_clock *by = found.by; by < found.by + found.count; by++) {
         if (begin_event(log, level_of(found.skew_ms), "measured")) {
-            log_text(log, "server", server->names[by->server]);
+            log_string(log, "server", server->members.items[by->server].name);
             log_int(log, "add_ms", by->ahead_ms);
             end_event(server, rounds->epoch, rounds->round);
         }

@@ -7,7 +7,7 @@
  * Servers greet each other as often as they send heartbeats. A greeting shows that the link works, offers its
  * connection as a return path, and describes its sender. It has the form of an answer to `heartbeat`, which
  * servers before 1.9.0 ignore. The simulated faults (NET_…) do not apply to it. */
-#include "parte5-chat/server/server.h"
+#include "parte5-chat/server/server_replicated.h"
 
 #include <sys/param.h>
 
@@ -29,12 +29,13 @@ static bool is_blocked(const struct server_link *link)
 
 struct fitness_links server_describe_links(const struct server *server)
 {
+    const struct replicated_state *state = server->replicated;
     struct fitness_links links = {.with_broker = server->broker_link.is_up ? SERVER_BIT(server->self) : 0};
 
     for (unsigned i = 1; i <= server->members.count; i++) {
-        const struct server_link *link = &server->links[i];
+        const struct server_link *link = &state->links[i];
         bool can_send = link->is_up || uses_return_path(link);
-        if (i != server->self && can_send && link->quiet_ms < server->timeout_ms / 2) {
+        if (i != server->self && can_send && link->quiet_ms < state->timeout_ms / 2) {
             links.in_touch |= SERVER_BIT(i);
         }
         if (link->has_broker) {
@@ -43,21 +44,22 @@ struct fitness_links server_describe_links(const struct server *server)
     }
     if (replication_leads(&server->replication)) {
         links.primary = server->self;
-    } else if (server->bully.coordinator_quiet_ms < server->timeout_ms / 2) {
-        links.primary = server->bully.coordinator;
+    } else if (state->bully.coordinator_quiet_ms < state->timeout_ms / 2) {
+        links.primary = state->bully.coordinator;
     }
     return links;
 }
 
 struct server_route server_route_to(struct server *server, unsigned peer)
 {
-    const struct server_link *link = &server->links[peer];
+    struct replicated_state *state = server->replicated;
+    const struct server_link *link = &state->links[peer];
 
     if (uses_return_path(link)) {
         struct text address = {link->address, link->address_length};
-        return (struct server_route){&server->listener, 2, {address, text_of(SERVER_RETURN_FRAME)}};
+        return (struct server_route){&state->listener, 2, {address, text_of(SERVER_RETURN_FRAME)}};
     }
-    return (struct server_route){&server->peers[peer]};
+    return (struct server_route){&state->peers[peer]};
 }
 
 void server_log_unreachable(struct server *server, unsigned from, unsigned to)
@@ -83,14 +85,14 @@ static void greet(struct server *server, unsigned peer)
 {
     struct server_route route = server_route_to(server, peer);
     struct buffer *encoded = &server->process.encoded;
-    const struct identity *own = &server->identities[server->self];
+    const struct identity *own = &server->replicated->identities[server->self];
     const struct chat_message greeting = {.service = SERVICE_HEARTBEAT,
                                           .from = server->self,
                                           .to_rank = peer,
                                           .chat_id = text_of(own->id.text),
                                           .standing = own->standing,
                                           .has_broker = server->broker_link.is_up,
-                                          .blocked = is_blocked(&server->links[peer])};
+                                          .blocked = is_blocked(&server->replicated->links[peer])};
 
     buffer_clear(encoded);
     (void)chat_message_encode(&greeting, CHAT_ANSWER, CHAT_MESSAGEPACK, CHAT_NOTE_MAX, encoded, NULL);
@@ -122,8 +124,8 @@ bool server_hear_greeting(struct server *server, const struct text *frames, size
         !server_is_peer(server, (unsigned)greeting->from) || greeting->to_rank != server->self) {
         return true;
     }
-    struct server_link *link = &server->links[greeting->from];
-    struct identity *identity = &server->identities[greeting->from];
+    struct server_link *link = &server->replicated->links[greeting->from];
+    struct identity *identity = &server->replicated->identities[greeting->from];
 
     count_greeting(link, frames[0]);
     if (greeting->blocked && !link->peer_is_blocked) {
@@ -141,9 +143,10 @@ bool server_hear_greeting(struct server *server, const struct text *frames, size
 
 static void tick_link(struct server *server, unsigned peer, uint64_t passed_ms)
 {
-    struct server_link *link = &server->links[peer];
+    struct replicated_state *state = server->replicated;
+    struct server_link *link = &state->links[peer];
     bool was_blocked = is_blocked(link);
-    bool is_up = zmq_socket_connections(&server->peers[peer]).is_up;
+    bool is_up = zmq_socket_connections(&state->peers[peer]).is_up;
 
     if (is_up != link->is_up) {
         link->next_greeting_ms = 0;
@@ -152,10 +155,10 @@ static void tick_link(struct server *server, unsigned peer, uint64_t passed_ms)
     link->is_up = is_up;
     link->quiet_ms += passed_ms;
     link->greeting_age_ms += passed_ms;
-    if (link->greeting_age_ms >= server->timeout_ms) {
+    if (link->greeting_age_ms >= state->timeout_ms) {
         link->greetings = 0;
         link->has_broker = false;
-        server->identities[peer] = (struct identity){0};
+        state->identities[peer] = (struct identity){0};
     }
     link->return_path_ms = uses_return_path(link) ? link->return_path_ms + passed_ms : 0;
     if (is_blocked(link) && !was_blocked) {
@@ -164,7 +167,7 @@ static void tick_link(struct server *server, unsigned peer, uint64_t passed_ms)
 
     link->next_greeting_ms -= MIN(passed_ms, link->next_greeting_ms);
     if (link->next_greeting_ms == 0 && (link->is_up || uses_return_path(link))) {
-        link->next_greeting_ms = server->timeout_ms / SERVER_HEARTBEATS_PER_TIMEOUT;
+        link->next_greeting_ms = state->timeout_ms / SERVER_HEARTBEATS_PER_TIMEOUT;
         greet(server, peer);
     }
 }

@@ -6,7 +6,7 @@
  *
  * The field `from` names the sender. A request without it, as from a third-party REQ socket, is answered
  * directly. */
-#include "parte5-chat/server/server.h"
+#include "parte5-chat/server/server_replicated.h"
 
 #include "common/base/container_of.h"
 
@@ -52,7 +52,7 @@ static bool join(struct replication_note *batch, const struct replication_note *
 static void send_note(struct server *server, unsigned to, const struct replication_note *note)
 {
     if (note->changes.count > 0) {
-        server->sent_seq[to] = note->changes.items[note->changes.count - 1]->seq;
+        server->replicated->sent_seq[to] = note->changes.items[note->changes.count - 1]->seq;
     }
     struct chat_message message = message_from_note(note);
     server_send_to_peer(server, to, &message, CHAT_REQUEST);
@@ -68,32 +68,36 @@ static bool owes_ack(const struct server *server, unsigned peer)
     const struct replication_member *member = &server->replication.members[peer];
 
     return replication_leads(&server->replication) && member->state != MEMBER_OUT &&
-           member->acked < server->sent_seq[peer];
+           member->acked < server->replicated->sent_seq[peer];
 }
 
 /* Sends the peer's batch, so that later messages do not overtake it. */
 static void flush_batch(struct server *server, unsigned to)
 {
-    if (server->batched & SERVER_BIT(to)) {
-        server->batched &= ~SERVER_BIT(to);
-        send_note(server, to, &server->batches[to]);
-        change_list_free(&server->batches[to].changes);
+    struct replicated_state *state = server->replicated;
+
+    if (state->batched & SERVER_BIT(to)) {
+        state->batched &= ~SERVER_BIT(to);
+        send_note(server, to, &state->batches[to]);
+        change_list_free(&state->batches[to].changes);
     }
 }
 
 void server_drop_batches(struct server *server)
 {
+    struct replicated_state *state = server->replicated;
+
     for (unsigned to = 1; to <= server->members.count; to++) {
-        change_list_free(&server->batches[to].changes);
-        server->sent_seq[to] = CHANGE_NO_SEQ;
+        change_list_free(&state->batches[to].changes);
+        state->sent_seq[to] = CHANGE_NO_SEQ;
     }
-    server->batched = 0;
+    state->batched = 0;
 }
 
 void server_send_batches(struct server *server)
 {
     for (unsigned to = 1; to <= server->members.count; to++) {
-        if (server->batches[to].type != NOTE_CHANGES || !owes_ack(server, to)) {
+        if (server->replicated->batches[to].type != NOTE_CHANGES || !owes_ack(server, to)) {
             flush_batch(server, to);
         }
     }
@@ -101,15 +105,17 @@ void server_send_batches(struct server *server)
 
 void server_send_note(struct server *server, unsigned to, const struct replication_note *note)
 {
-    if ((server->batched & SERVER_BIT(to)) && join(&server->batches[to], note)) {
+    struct replicated_state *state = server->replicated;
+
+    if ((state->batched & SERVER_BIT(to)) && join(&state->batches[to], note)) {
         return;
     }
     flush_batch(server, to); /* keep the order */
     if (note->type == NOTE_CHANGES || note->type == NOTE_ACK) {
-        server->batches[to] = *note;
-        server->batches[to].changes = (struct change_list){0};
-        change_list_copy(&server->batches[to].changes, &note->changes, 0);
-        server->batched |= SERVER_BIT(to);
+        state->batches[to] = *note;
+        state->batches[to].changes = (struct change_list){0};
+        change_list_copy(&state->batches[to].changes, &note->changes, 0);
+        state->batched |= SERVER_BIT(to);
     } else {
         send_note(server, to, note);
     }
@@ -149,22 +155,24 @@ void server_send_notice(struct server *server, unsigned to, const struct notice 
 
 void server_ask_reference(struct server *server)
 {
+    struct replicated_state *state = server->replicated;
     struct text empty = text_of("");
-    struct chat_message heartbeat = {.service = server->ranked ? SERVICE_HEARTBEAT : SERVICE_RANK,
+    struct chat_message heartbeat = {.service = state->ranked ? SERVICE_HEARTBEAT : SERVICE_RANK,
                                      .user = text_of(server->process.id),
                                      .message = text_of(server->members.names)};
 
-    if (fitness_may_lead(&server->fitness)) {
-        server_send(server, &server->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
+    if (fitness_may_lead(&state->fitness)) {
+        server_send(server, &state->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
     }
-    server_send(server, &server->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
+    server_send(server, &state->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
 }
 
 bool server_forward(struct server *server, const struct text *frames, size_t count)
 {
-    unsigned to = server->bully.coordinator;
+    const struct replicated_state *state = server->replicated;
+    unsigned to = state->bully.coordinator;
 
-    if (!server_is_peer(server, to) || server->bully.coordinator_quiet_ms >= server->timeout_ms ||
+    if (!server_is_peer(server, to) || state->bully.coordinator_quiet_ms >= state->timeout_ms ||
         count + 4 > ZMQ_FRAMES_MAX) {
         return false;
     }
@@ -189,10 +197,10 @@ static void hear_note(struct server *server, const struct replication_note *note
 {
     struct replication_actions actions = {0};
 
-    server->loading_peers &= ~SERVER_BIT(note->from);
-    if (!server->mute) {
+    server->replicated->loading_peers &= ~SERVER_BIT(note->from);
+    if (!server_is_mute(server)) {
         if (note->type == NOTE_FETCH) {
-            server->sent_seq[note->from] = CHANGE_NO_SEQ; /* a fetching peer owes no ACK */
+            server->replicated->sent_seq[note->from] = CHANGE_NO_SEQ; /* a fetching peer owes no ACK */
         }
         replication_hear(&server->replication, note, server_rules_ms(server), &actions);
         server_do_replication(server, &actions);
@@ -238,7 +246,7 @@ static void answer_directly(struct server *server, const struct text *envelope, 
     } else if (hear_give_up(server, request->message, &error) != 0) {
         answer = chat_message_refusal(request, error.text);
     }
-    server_send(server, &server->listener, envelope, count, &answer, CHAT_ANSWER);
+    server_send(server, &server->replicated->listener, envelope, count, &answer, CHAT_ANSWER);
 }
 
 /* Passes a decoded message to the replication, the election or the clocks. */
@@ -252,7 +260,7 @@ static void hear_message(struct server *server, const struct text *frames, size_
     if (note_from_message(message, &note)) {
         hear_note(server, &note);
     } else if (notice_from_message(message, direction, &notice)) {
-        if (!server->mute) { /* a mute server must not answer elections */
+        if (!server_is_mute(server)) { /* a mute server must not answer elections */
             server_hear_notice(server, &notice);
         }
     } else if (!server_hear_clock(server, message, direction) && direction == CHAT_REQUEST) {
@@ -297,7 +305,7 @@ static void hear_peer(struct server *server, const struct text *frames, size_t c
         return;
     }
     if (code == 0) {
-        server->links[message->from].quiet_ms = 0;
+        server->replicated->links[message->from].quiet_ms = 0;
         process_follow(&server->process, frames[count - 1]);
         hear_message(server, frames, count, direction);
         return;
@@ -305,7 +313,8 @@ static void hear_peer(struct server *server, const struct text *frames, size_t c
     process_discard(&server->process, &error, "a server");
     if (direction == CHAT_REQUEST) {
         struct chat_message refusal = chat_message_refusal(message, error.text);
-        server_send(server, &server->listener, frames, envelope_length(frames, count), &refusal, CHAT_ANSWER);
+        server_send(server, &server->replicated->listener, frames, envelope_length(frames, count), &refusal,
+                    CHAT_ANSWER);
     }
 }
 
@@ -314,8 +323,8 @@ static void hear_peer(struct server *server, const struct text *frames, size_t c
 /* The rank must be this server's position in SERVERS, or a new one behind all positions. */
 static void hear_rank(struct server *server, int64_t rank)
 {
-    server->ranked = rank == server->self || rank > server->members.count;
-    if (!server->ranked) {
+    server->replicated->ranked = rank == server->self || rank > server->members.count;
+    if (!server->replicated->ranked) {
         struct error error;
         error_set(&error, ERROR_CONFIG,
                   "the reference server assigned rank %d, but this server is number %u in SERVERS", (int)rank,
@@ -327,10 +336,12 @@ static void hear_rank(struct server *server, int64_t rank)
 /* Logs the reference server's warning, once. Otherwise two chats would share one broker unnoticed. */
 static void log_lists_warning(struct server *server, struct text warning)
 {
-    if (warning.length >= sizeof server->lists_warning || text_is(warning, server->lists_warning)) {
+    struct replicated_state *state = server->replicated;
+
+    if (warning.length >= sizeof state->lists_warning || text_is(warning, state->lists_warning)) {
         return;
     }
-    text_copy(server->lists_warning, sizeof server->lists_warning, warning);
+    text_copy(state->lists_warning, sizeof state->lists_warning, warning);
     if (log_begin(&server->process.log, LOG_WARNING, "discard")) {
         log_string(&server->process.log, "from", NAME_OF_REFERENCE);
         log_text(&server->process.log, "reason", warning);
@@ -340,6 +351,7 @@ static void log_lists_warning(struct server *server, struct text warning)
 
 static void hear_reference(struct server *server, struct text bytes)
 {
+    struct replicated_state *state = server->replicated;
     const struct chat_message *answer = &server->process.received;
 
     if (!process_receive(&server->process, CHAT_ANSWER, bytes, "the reference server")) {
@@ -351,13 +363,13 @@ static void hear_reference(struct server *server, struct text bytes)
     if (answer->service == SERVICE_RANK && answer->status != STATUS_ERROR) {
         hear_rank(server, answer->rank);
     } else if (answer->service == SERVICE_HEARTBEAT && answer->status == STATUS_ERROR) {
-        server->ranked = false; /* the reference server has lost its ranks: ask again */
+        state->ranked = false; /* the reference server has lost its ranks: ask again */
     } else if (answer->service == SERVICE_HEARTBEAT) {
         server->summary.heartbeats++;
-    } else if (answer->service == SERVICE_LIST && answer->status != STATUS_ERROR && server->ranked &&
-               !server->mute) {
+    } else if (answer->service == SERVICE_LIST && answer->status != STATUS_ERROR && state->ranked &&
+               !server_is_mute(server)) {
         struct notice notice =
-            notice_from_list(&answer->list, server->names, server->members.count, server->self);
+            notice_from_list(&answer->list, state->names, server->members.count, server->self);
         server_hear_notice(server, &notice);
     }
 }
@@ -369,7 +381,7 @@ static void on_frames(struct zmq_socket *socket, const struct text *frames, size
 {
     struct server *server = container_of(socket->hub, struct server, process.hub);
 
-    if (socket == &server->reference) {
+    if (socket == &server->replicated->reference) {
         hear_reference(server, frames[count - 1]);
     } else {
         hear_peer(server, frames, count);
@@ -380,14 +392,14 @@ static void on_frames(struct zmq_socket *socket, const struct text *frames, size
 static struct text sender_of(struct server *server, const struct zmq_socket *socket,
                              const struct text *frames, size_t count)
 {
-    if (socket == &server->reference) {
+    if (socket == &server->replicated->reference) {
         return text_of(NAME_OF_REFERENCE);
     }
     if (is_forwarded(frames, count)) {
         return frames[2];
     }
     (void)decode(server, direction_of(frames, count), frames[count - 1], NULL); /* an error leaves `from` 0 */
-    return server->names[server->process.received.from];
+    return server->replicated->names[server->process.received.from];
 }
 
 /* Answers at once, because commits start only after the load. */
@@ -398,7 +410,7 @@ static void refuse_while_loading(struct server *server, const struct text *frame
     if (decode(server, CHAT_REQUEST, frames[count - 1], NULL) == 0 &&
         request->service != SERVICE_REPLICATE_PING) {
         struct chat_message refusal = chat_message_refusal(request, CHAT_READS_FILES);
-        process_answer(&server->listener, frames, count,
+        process_answer(&server->replicated->listener, frames, count,
                        process_encode(&server->process, &refusal, CHAT_ANSWER));
     }
 }
@@ -408,7 +420,7 @@ static void on_message(struct zmq_socket *socket, const struct text *frames, siz
     struct server *server = container_of(socket->hub, struct server, process.hub);
     struct text sender = {0}; /* only the simulated faults need it */
 
-    if (socket == &server->listener && server_hear_greeting(server, frames, count)) {
+    if (socket == &server->replicated->listener && server_hear_greeting(server, frames, count)) {
         return;
     }
     if (bad_network_is_bad(&server->network)) {
@@ -430,26 +442,28 @@ static void on_peer_answer(struct zmq_socket *socket, const struct text *frames,
     struct server *server = container_of(socket->hub, struct server, process.hub);
 
     if (count > 2 && text_is(frames[0], SERVER_RETURN_FRAME)) {
-        on_message(&server->listener, frames, count);
+        on_message(&server->replicated->listener, frames, count);
     } else if (decode(server, CHAT_ANSWER, frames[count - 1], NULL) == 0 &&
                text_is(server->process.received.description, CHAT_READS_FILES)) {
-        server->loading_peers |= SERVER_BIT(socket - server->peers);
+        server->replicated->loading_peers |= SERVER_BIT(socket - server->replicated->peers);
     }
 }
 
 void server_listen(struct server *server)
 {
+    struct replicated_state *state = server->replicated;
     const struct zmq_options options = {.type = ZMQ_ROUTER,
                                         .frame_max = CHAT_NOTE_MAX,
                                         .outage_ms = SERVER_OUTAGE_MS};
 
-    server->listener.on_message = server->listener.on_malformed = on_message;
-    process_listen(&server->process, &server->listener, options, "SERVER_PORT",
+    state->listener.on_message = state->listener.on_malformed = on_message;
+    process_listen(&server->process, &state->listener, options, "SERVER_PORT",
                    server->members.items[server->self].address.port);
 }
 
 void server_connect_peers(struct server *server)
 {
+    struct replicated_state *state = server->replicated;
     const struct zmq_options reference = {.type = ZMQ_DEALER, .outage_ms = SERVER_OUTAGE_MS};
     const struct zmq_options peer = {.type = ZMQ_DEALER,
                                      .frame_max = CHAT_NOTE_MAX,
@@ -460,10 +474,10 @@ void server_connect_peers(struct server *server)
     bad_network_open(&server->network, &server->process, server->process.id);
     for (unsigned i = 1; i <= server->members.count; i++) {
         if (i != server->self) {
-            server->peers[i].on_message = on_peer_answer;
-            process_connect_to(&server->process, &server->peers[i], peer, &server->members.items[i].address);
+            state->peers[i].on_message = on_peer_answer;
+            process_connect_to(&server->process, &state->peers[i], peer, &server->members.items[i].address);
         }
     }
-    server->reference.on_message = on_message;
-    process_connect(&server->process, &server->reference, reference, "REFERENCE", "127.0.0.1:5559");
+    state->reference.on_message = on_message;
+    process_connect(&server->process, &state->reference, reference, "REFERENCE", "127.0.0.1:5559");
 }

@@ -3,7 +3,7 @@
  *     its machine has lost its address       it acts as if it were paused (own_address.h)
  *     it holds the data of another chat      the same; after a while it exits (identity.c)
  *     it has lost the broker or its peers    it does not lead, or leaves the broker (fitness.c) */
-#include "parte5-chat/server/server.h"
+#include "parte5-chat/server/server_replicated.h"
 
 #include "common/system/clock.h"
 
@@ -13,7 +13,7 @@
 
 static void update_identity(struct server *server)
 {
-    struct identity *own = &server->identities[server->self];
+    struct identity *own = &server->replicated->identities[server->self];
     bool has_writes = server->chat.users != NULL || server->chat.channels != NULL;
 
     text_copy(own->id.text, sizeof own->id.text, identity_of(&server->chat));
@@ -27,18 +27,19 @@ static void update_identity(struct server *server)
 /* Returns true if the chat of a peer prevails. Servers that start a little later may still change that. */
 static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
 {
-    const struct identity *own = &server->identities[server->self];
-    unsigned winner = identity_choose(server->identities, server->members.count);
+    struct replicated_state *state = server->replicated;
+    const struct identity *own = &state->identities[server->self];
+    unsigned winner = identity_choose(state->identities, server->members.count);
     struct error error;
 
-    if (!identity_differs(text_of(own->id.text), text_of(server->identities[winner].id.text))) {
-        server->foreign_ms = 0;
+    if (!identity_differs(text_of(own->id.text), text_of(state->identities[winner].id.text))) {
+        state->foreign_ms = 0;
         return false;
     }
-    server->foreign_ms += passed_ms;
+    state->foreign_ms += passed_ms;
     if (own->standing == STANDING_BLANK) {
         server_start_afresh(server);
-    } else if (server->foreign_ms >= server->timeout_ms + server->patience_ms) {
+    } else if (state->foreign_ms >= state->timeout_ms + state->patience_ms) {
         error_set(&error, ERROR_CONFIG,
                   "%.120s holds another chat's data. To join the chat of %s, start afresh: move that folder "
                   "away, and restart this server",
@@ -53,25 +54,28 @@ static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
 static bool has_met_peers(const struct server *server)
 {
     for (unsigned peer = 1; peer <= server->members.count; peer++) {
-        if (server->links[peer].greetings > 0) {
+        if (server->replicated->links[peer].greetings > 0) {
             return true;
         }
     }
-    return server->members.count == 1 || server->replication.in_sync || server->awake_ms >= FIRST_CONNECT_MS;
+    return server->members.count == 1 || server->replication.in_sync ||
+           server->replicated->awake_ms >= FIRST_CONNECT_MS;
 }
 
 /* ---- lost links ---- */
 
 static void log_cut_off(struct server *server)
 {
+    const struct replicated_state *state = server->replicated;
+
     for (unsigned peer = 1; peer <= server->members.count; peer++) {
-        if (!(server->fitness.unreachable & SERVER_BIT(peer))) {
+        if (!(state->fitness.unreachable & SERVER_BIT(peer))) {
             continue;
         }
-        if (!server->links[peer].is_up) {
+        if (!state->links[peer].is_up) {
             server_log_unreachable(server, server->self, peer);
         }
-        if (server->links[peer].quiet_ms >= server->timeout_ms) {
+        if (state->links[peer].quiet_ms >= state->timeout_ms) {
             server_log_unreachable(server, peer, server->self);
         }
     }
@@ -81,16 +85,17 @@ static void log_cut_off(struct server *server)
 
 static void check_fitness(struct server *server)
 {
+    struct replicated_state *state = server->replicated;
     struct fitness_links links = server_describe_links(server);
-    enum fitness_verdict before = server->fitness.verdict;
+    enum fitness_verdict before = state->fitness.verdict;
 
-    fitness_tick(&server->fitness, &links, server_rules_ms(server));
-    if (server->fitness.verdict == before) {
+    fitness_tick(&state->fitness, &links, server_rules_ms(server));
+    if (state->fitness.verdict == before) {
         return;
     }
-    if (!fitness_may_answer(&server->fitness)) {
+    if (!fitness_may_answer(&state->fitness)) {
         log_cut_off(server);
-    } else if (server->fitness.verdict == FITNESS_FIT) {
+    } else if (state->fitness.verdict == FITNESS_FIT) {
         log_say(&server->process.log, LOG_INFO, "connect", "this server resumes normal service");
     } else {
         server_log_no_broker(server);
@@ -101,15 +106,17 @@ static void check_fitness(struct server *server)
 
 bool server_check_presence(struct server *server, uint64_t passed_ms)
 {
+    struct replicated_state *state = server->replicated;
     const struct broker_link *broker = &server->broker_link;
 
-    if (server->address.target != NULL) {
-        (void)own_address_check(&server->address, &server->process.log, clock_monotonic_ms());
+    state->awake_ms += passed_ms;
+    if (state->address.target != NULL) {
+        (void)own_address_check(&state->address, &server->process.log, clock_monotonic_ms());
     }
     if (broker->was_lost || broker->down_ms >= FIRST_CONNECT_MS) {
         replication_miss_broker(&server->replication);
     }
-    if (server->address.is_lost) {
+    if (state->address.is_lost) {
         server_use_broker(server, false);
         return false;
     }
@@ -120,6 +127,6 @@ bool server_check_presence(struct server *server, uint64_t passed_ms)
         return false;
     }
     check_fitness(server);
-    server_use_broker(server, fitness_may_answer(&server->fitness) && has_met_peers(server));
+    server_use_broker(server, fitness_may_answer(&state->fitness) && has_met_peers(server));
     return true;
 }

@@ -2,7 +2,7 @@
  * the leader connects to the broker. Servers do not contact each other.
  *
  * server_replicated.c has the same functions in the same order. */
-#include "parte5-chat/server/server.h"
+#include "parte5-chat/server/server_shared.h"
 
 #include "common/base/container_of.h"
 #include "common/system/clock.h"
@@ -17,12 +17,14 @@
 
 static void read_settings(struct server *server)
 {
+    static struct shared_state state;
     int64_t lease_ms = process_read_int(&server->process, "LEASE_MS", 300, 3600000, 3000);
     struct lease_options options = {.self = server->self,
                                     .lease_ms = (uint64_t)lease_ms,
                                     .drift_ppm = DRIFT_PPM};
 
-    lease_init(&server->lease, &options, clock_boottime_ms());
+    server->shared = &state;
+    lease_init(&state.lease, &options, clock_boottime_ms());
 }
 
 /* Replication without peers: the volume has the only copy. */
@@ -51,8 +53,8 @@ static void log_problem(struct server *server, const char *state, const char *re
 /* Logs a failure of the volume, with a rate limit. */
 static void log_failure(struct server *server, const struct error *error)
 {
-    if (log_limit_admit(&server->lock_failures, clock_monotonic_ms())) {
-        log_problem(server, server->lease.leading ? "leads" : "waits", error->text, 0);
+    if (log_limit_admit(&server->shared->lock_failures, clock_monotonic_ms())) {
+        log_problem(server, server->shared->lease.leading ? "leads" : "waits", error->text, 0);
     }
 }
 
@@ -60,6 +62,7 @@ static void log_failure(struct server *server, const struct error *error)
  * fails, the next tick reads the lock to learn the outcome. */
 void server_ask_lock(struct server *server, const struct coordination *action)
 {
+    struct shared_state *state = server->shared;
     struct notice notice = {.type = NOTICE_LOCK};
     struct error error;
     int code;
@@ -67,13 +70,13 @@ void server_ask_lock(struct server *server, const struct coordination *action)
                       action->wanted.fence == action->found.fence;
 
     if (action->type == COORDINATION_READ_LOCK) {
-        code = lock_file_read(&server->lock, &notice.lock, &error);
+        code = lock_file_read(&state->lock, &notice.lock, &error);
     } else {
-        code = lock_file_swap(&server->lock, &action->found, &action->wanted, &notice.lock, &error);
+        code = lock_file_swap(&state->lock, &action->found, &action->wanted, &notice.lock, &error);
     }
-    server->lock_failed = code != 0;
+    state->lock_failed = code != 0;
     if (code != 0) {
-        server->lock_retry = is_renewal ? *action : (struct coordination){.type = COORDINATION_READ_LOCK};
+        state->lock_retry = is_renewal ? *action : (struct coordination){.type = COORDINATION_READ_LOCK};
         log_failure(server, &error);
     } else {
         server_hear_notice(server, &notice);
@@ -82,7 +85,7 @@ void server_ask_lock(struct server *server, const struct coordination *action)
 
 static bool may_serve(const struct server *server)
 {
-    return lease_may_serve(&server->lease, clock_boottime_ms());
+    return lease_may_serve(&server->shared->lease, clock_boottime_ms());
 }
 
 /* The fence check: lease_admits for the real volume. */
@@ -90,26 +93,27 @@ static bool holds_fence(const struct server *server)
 {
     int64_t highest;
 
-    return may_serve(server) && lock_file_last(&server->lock, &highest, NULL) == 0 &&
-           highest == server->lock.fence;
+    return may_serve(server) && lock_file_last(&server->shared->lock, &highest, NULL) == 0 &&
+           highest == server->shared->lock.fence;
 }
 
 /* The leader repeats this once in each lease, in case an operator has removed a link. */
 static void update_links(struct server *server)
 {
+    struct shared_state *state = server->shared;
     struct error error;
 
-    server->next_heartbeat_ms = server_rules_ms(server) + server->lease.options.lease_ms;
-    if (reign_show(server->lock.folder, server->lock.fence, &error) != 0) {
+    state->next_links_ms = server_rules_ms(server) + state->lease.options.lease_ms;
+    if (reign_show(state->lock.folder, state->lock.fence, &error) != 0) {
         log_failure(server, &error);
     }
 }
 
 static void log_new_leader(struct server *server)
 {
-    const struct lock *lock = &server->lease.lock;
+    const struct lock *lock = &server->shared->lease.lock;
 
-    if (!server->lease.leading && lock->owner != NO_SERVER && lock->fence != server->followed) {
+    if (!server->shared->lease.leading && lock->owner != NO_SERVER && lock->fence != server->followed) {
         server->followed = lock->fence;
         server_log_epoch(server, "elect", "follows", lock->fence);
     }
@@ -123,7 +127,7 @@ static bool check_presence(struct server *server, uint64_t passed_ms)
     if (server_confirm_volume(server, passed_ms)) {
         return true;
     }
-    lease_leave(&server->lease, clock_boottime_ms(), &list);
+    lease_leave(&server->shared->lease, clock_boottime_ms(), &list);
     server_do_coordination(server, &list);
     return false;
 }
@@ -131,55 +135,57 @@ static bool check_presence(struct server *server, uint64_t passed_ms)
 /* No client reaches a leader that has lost the broker, so it releases the lock. Returns true if it has. */
 static bool yield_without_broker(struct server *server, struct coordinations *out)
 {
-    uint64_t leases = server->yielded_fence == 0 ? 1 : LEASES_WITHOUT_BROKER;
+    struct shared_state *state = server->shared;
+    uint64_t leases = state->yielded_fence == 0 ? 1 : LEASES_WITHOUT_BROKER;
 
     if (server->broker_link.is_up) {
-        server->yielded_fence = 0;
+        state->yielded_fence = 0;
     }
-    if (!server->lease.leading || server->broker_link.down_ms < leases * server->lease.options.lease_ms) {
+    if (!state->lease.leading || server->broker_link.down_ms < leases * state->lease.options.lease_ms) {
         return false;
     }
     server_log_no_broker(server);
-    server->yielded_fence = server->lease.lock.fence;
-    lease_leave(&server->lease, clock_boottime_ms(), out);
+    state->yielded_fence = state->lease.lock.fence;
+    lease_leave(&state->lease, clock_boottime_ms(), out);
     return true;
 }
 
 /* A server that has yielded lets the others take a free lock first. The last one to yield waits longest. */
 static bool lets_others_go_first(const struct server *server)
 {
-    const struct lease *lease = &server->lease;
-    uint64_t wait_ms = lease->options.lease_ms / (server->yielded_fence == lease->lock.fence ? 3 : 6);
+    const struct shared_state *state = server->shared;
+    const struct lease *lease = &state->lease;
+    uint64_t wait_ms = lease->options.lease_ms / (state->yielded_fence == lease->lock.fence ? 3 : 6);
 
-    return server->yielded_fence != 0 && lease->lock.owner == NO_SERVER &&
+    return state->yielded_fence != 0 && lease->lock.owner == NO_SERVER &&
            clock_boottime_ms() - lease->seen_ms < wait_ms;
 }
 
 static void tick(struct server *server, uint64_t now_ms, struct coordinations *out)
 {
-    uint64_t unlogged = log_limit_take_suppressed(&server->lock_failures, clock_monotonic_ms(), false);
+    struct shared_state *state = server->shared;
+    uint64_t unlogged = log_limit_take_suppressed(&state->lock_failures, clock_monotonic_ms(), false);
 
     if (unlogged > 0) {
-        log_problem(server, server->lease.leading ? "leads" : "waits",
+        log_problem(server, state->lease.leading ? "leads" : "waits",
                     "further attempts to use the volume have failed", unlogged);
     }
-    if (server->lock_failed) {
-        struct coordination retry = server->lock_retry;
+    if (state->lock_failed) {
+        struct coordination retry = state->lock_retry;
         server_ask_lock(server, &retry);
     }
-    if (now_ms >= server->next_heartbeat_ms && replication_leads(&server->replication) &&
-        holds_fence(server)) {
+    if (now_ms >= state->next_links_ms && replication_leads(&server->replication) && holds_fence(server)) {
         update_links(server);
     }
     log_new_leader(server);
     if (!yield_without_broker(server, out) && !lets_others_go_first(server)) {
-        lease_tick(&server->lease, clock_boottime_ms(), out);
+        lease_tick(&state->lease, clock_boottime_ms(), out);
     }
 }
 
 static void hear(struct server *server, const struct notice *notice, struct coordinations *out)
 {
-    lease_hear(&server->lease, notice, clock_boottime_ms(), out);
+    lease_hear(&server->shared->lease, notice, clock_boottime_ms(), out);
 }
 
 /* ---- leading ---- */
@@ -187,13 +193,13 @@ static void hear(struct server *server, const struct notice *notice, struct coor
 /* Runs in another thread, and reads only settings of the server. */
 static void take_over(uv_work_t *work)
 {
-    struct server *server = container_of(work, struct server, takeover.work);
-    struct takeover *takeover = &server->takeover;
+    struct server *server = work->data;
+    struct takeover *takeover = &server->shared->takeover;
     struct log log; /* the server's own log is not thread-safe */
 
     (void)log_open(&log, &server->process.log.options, NULL); /* on failure it logs to the screen only */
-    takeover->code = reign_open(&takeover->store, server->lock.folder, takeover->fence, &log, &takeover->chat,
-                                &takeover->error);
+    takeover->code = reign_open(&takeover->store, server->shared->lock.folder, takeover->fence, &log,
+                                &takeover->chat, &takeover->error);
     log_close(&log);
 }
 
@@ -206,7 +212,7 @@ static void fail_to_lead(struct server *server, const struct error *why)
 /* The thread has loaded all changes that earlier leaders acknowledged. */
 static void begin_to_lead(struct server *server)
 {
-    struct takeover *takeover = &server->takeover;
+    struct takeover *takeover = &server->shared->takeover;
     struct replication_actions actions = {0};
 
     server->store = takeover->store;
@@ -228,19 +234,19 @@ static void begin_to_lead(struct server *server)
 static void on_taken_over(uv_work_t *work, int status)
 {
     struct takeover *takeover = container_of(work, struct takeover, work);
-    struct server *server = container_of(takeover, struct server, takeover);
+    struct server *server = work->data;
     bool wanted = !server->process.leaving && may_serve(server);
 
     (void)status; /* the work is never cancelled */
     takeover->busy = false;
-    if (wanted && takeover->fence == server->lock.fence && takeover->code == 0) {
+    if (wanted && takeover->fence == server->shared->lock.fence && takeover->code == 0) {
         begin_to_lead(server);
     } else if (takeover->code == 0) { /* the lease expired meanwhile */
         store_close(&takeover->store);
         chat_free(&takeover->chat);
     }
-    if (wanted && takeover->fence != server->lock.fence) {
-        server->mode->lead(server, server->lock.fence);
+    if (wanted && takeover->fence != server->shared->lock.fence) {
+        server->mode->lead(server, server->shared->lock.fence);
     } else if (wanted && takeover->code != 0) {
         fail_to_lead(server, &takeover->error);
     }
@@ -248,12 +254,13 @@ static void on_taken_over(uv_work_t *work, int status)
 
 static void lead(struct server *server, int64_t epoch)
 {
-    struct takeover *takeover = &server->takeover;
+    struct takeover *takeover = &server->shared->takeover;
 
     if (!takeover->busy) { /* otherwise on_taken_over calls this function again */
         takeover->busy = true;
         takeover->fence = epoch;
         takeover->chat = (struct chat){0};
+        takeover->work.data = server;
         uv_queue_work(&server->process.runtime.loop, &takeover->work, take_over, on_taken_over);
     }
 }
@@ -261,7 +268,7 @@ static void lead(struct server *server, int64_t epoch)
 /* Frees the chat. The next takeover reads it from the volume. */
 static void step_down(struct server *server)
 {
-    server_log_epoch(server, "step_down", "follows", server->lock.fence);
+    server_log_epoch(server, "step_down", "follows", server->shared->lock.fence);
     server_forget_pending_writes(server, true);
     server_drop_outgoing(server);
     server_use_broker(server, false);
@@ -289,7 +296,7 @@ static void suspend(struct server *server)
 
 static void leave(struct server *server, struct coordinations *out)
 {
-    lease_leave(&server->lease, clock_boottime_ms(), out);
+    lease_leave(&server->shared->lease, clock_boottime_ms(), out);
 }
 
 const struct server_mode server_shared = {

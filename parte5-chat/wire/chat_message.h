@@ -43,6 +43,14 @@
 #define CHAT_DISK_FULL   "the disk is full: nothing is written until there is room again"
 #define CHAT_DISK_LOST   "the disk fails: nothing is written any more"
 
+/* The names of the servers follow. */
+#define CHAT_MISSING_SERVERS                                                                                 \
+    "nothing is written until these are back, which may have what was acknowledged last: "
+
+/* The server is overloaded. */
+#define CHAT_TOO_MANY  "too many wait already"
+#define CHAT_NO_MEMORY "no memory for that at this moment"
+
 /* The description of an empty history. It is not a refusal, so older clients show an empty history. */
 #define CHAT_NO_CHANNEL "this channel does not exist"
 
@@ -50,6 +58,12 @@
 #define CHAT_PASSWORD_NEEDED "a password is needed"
 #define CHAT_WRONG_PASSWORD  "wrong user or password"
 #define CHAT_LOGIN_AGAIN     "no valid token: log in" /* the token is missing, invalid or expired */
+#define CHAT_FOREIGN_TOKEN   "the token is another user's"
+#define CHAT_LOGIN_TOO_LONG  "far more than a name and a password"
+#define CHAT_THROTTLED       "too many wrong passwords: try again in " /* "3 s" follows */
+
+/* Only without passwords: the refusal of `register`. */
+#define CHAT_NO_PASSWORDS "this chat has no passwords: login is all"
 
 /* The `outcome` of a refused write. After CHAT_POSSIBLY_DONE, a client must repeat the write with the same
  * request id. */

@@ -1,0 +1,125 @@
+/* COORDINATION=bully: what a leader logs, and tells its clients, about servers that are missing, dropped or
+ * back. */
+#include "parte5-chat/server/server_replicated.h"
+
+#include <stdio.h>
+
+static void log_member(struct server *server, unsigned number, enum log_level level, const char *event,
+                       const char *reason)
+{
+    if (log_begin(&server->process.log, level, event)) {
+        log_text(&server->process.log, "server", server->replicated->names[number]);
+        log_string(&server->process.log, "reason", reason);
+        log_end(&server->process.log);
+    }
+}
+
+/* With QUORUM=majority, a primary without a majority stays the primary but refuses writes. */
+static void count_majority(struct server *server)
+{
+    struct replicated_state *state = server->replicated;
+
+    if (!state->majority) {
+        return;
+    }
+    if (replication_leads(&server->replication)) {
+        state->waits_since_ms = 0;
+    } else if (state->waits_since_ms == 0) {
+        state->waits_since_ms = server_rules_ms(server);
+    }
+}
+
+/* Appends " (reading files: server2, server3)" if any peers are loading. */
+static void add_loading_peers(const struct server *server, struct buffer *names)
+{
+    const char *between = " (reading files: ";
+
+    for (unsigned i = 1; i <= server->members.count; i++) {
+        if (server->replicated->loading_peers & SERVER_BIT(i)) {
+            buffer_add_string(names, between);
+            buffer_add_string(names, server->members.items[i].name);
+            between = ", ";
+        }
+    }
+    if (server->replicated->loading_peers != 0) {
+        buffer_add_char(names, ')');
+    }
+}
+
+static const char *reason_to_wait(const struct server *server)
+{
+    if (server->replicated->majority) {
+        return CHAT_NO_MAJORITY;
+    }
+    if (server->replication.awaited & ~server->replication.answered) {
+        return "the broker was lost, too, so this server may be the isolated one";
+    }
+    return "may have the latest acknowledged writes: start it, or give it up (parte5 give-up)";
+}
+
+/* Logs the servers that the takeover waits for, and prepares the refusal for clients. */
+static void report_missing_servers(struct server *server)
+{
+    struct replicated_state *state = server->replicated;
+    struct buffer names = {0};
+
+    (void)replication_missing(&server->replication, &names);
+    add_loading_peers(server, &names);
+    if (state->waits_since_ms == 0) {
+        state->waits_since_ms = server_rules_ms(server);
+    }
+    snprintf(state->wait_refusal, sizeof state->wait_refusal, CHAT_MISSING_SERVERS "%.200s",
+             buffer_string(&names));
+    text_make_printable(state->wait_refusal); /* a name may have been cut */
+    if (log_begin(&server->process.log, LOG_WARNING, "elect")) {
+        log_string(&server->process.log, "state", "waits");
+        log_text(&server->process.log, "server", buffer_text(&names));
+        log_string(&server->process.log, "reason", reason_to_wait(server));
+        log_end(&server->process.log);
+    }
+    buffer_free(&names);
+}
+
+void server_do_member_action(struct server *server, const struct replication_action *action)
+{
+    switch (action->type) {
+    case REPLICATION_SEND:
+        server_send_note(server, action->to, &action->note);
+        break;
+    case REPLICATION_WAITING:
+        report_missing_servers(server);
+        break;
+    case REPLICATION_DROPPED:
+        count_majority(server);
+        log_member(server, action->to, LOG_WARNING, "disconnect",
+                   server->replicated->waits_since_ms == 0 ? "does not answer: writes continue without it"
+                                                           : CHAT_NO_MAJORITY);
+        break;
+    case REPLICATION_RETURNED:
+        count_majority(server);
+        log_member(server, action->to, LOG_INFO, "connect", "has caught up, and is in sync again");
+        break;
+    case REPLICATION_LEADING:
+        server->replicated->waits_since_ms = 0;
+        break;
+    default: /* server.c carries out the others */
+        break;
+    }
+}
+
+const char *server_waiting_reason(const struct server *server)
+{
+    const struct replicated_state *state = server->replicated;
+    uint64_t now_ms = server_rules_ms(server);
+    uint64_t takeover_ms = 2 * state->timeout_ms; /* a takeover that succeeds is over by then */
+    bool is_stuck = state->waits_since_ms > 0 && now_ms - state->waits_since_ms >= takeover_ms;
+    bool just_fell_silent = server_is_mute(server) && now_ms - server->disk_since_ms < takeover_ms;
+
+    if (is_stuck && server->replication.awaited == 0) { /* the wait for a reconnect ends by itself */
+        return state->majority ? CHAT_NO_MAJORITY : state->wait_refusal;
+    }
+    if (just_fell_silent && server->members.count > 1) {
+        return CHAT_NO_PRIMARY; /* another server will take over */
+    }
+    return NULL;
+}

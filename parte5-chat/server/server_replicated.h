@@ -1,0 +1,114 @@
+/* The state of a server with COORDINATION=bully. Only these files see it:
+ *
+ *     server_replicated.c  the mode's functions (struct server_mode)
+ *     server_peers.c       sockets and messages of other servers and of the reference server
+ *     server_links.c       the connections to other servers, also through a firewall
+ *     server_members.c     servers that are missing, dropped or back
+ *     server_presence.c    when this server stands back */
+#ifndef ORDEM_CHAT_SERVER_REPLICATED_H
+#define ORDEM_CHAT_SERVER_REPLICATED_H
+
+#include "common/net/own_address.h"
+#include "parte5-chat/rules/bully.h"
+#include "parte5-chat/rules/fitness.h"
+#include "parte5-chat/rules/identity.h"
+#include "parte5-chat/server/server.h"
+
+#define SERVER_HEARTBEATS_PER_TIMEOUT 6
+#define SERVER_ANSWER_FRAME           "answer" /* see server_peers.c */
+#define SERVER_RETURN_FRAME           "return" /* begins a message on a return path (server_links.c) */
+
+/* The connections between this server and one peer. */
+struct server_link {
+    bool is_up;                /* this server's own connection */
+    uint64_t quiet_ms;         /* the time since the peer's last message */
+    uint64_t return_path_ms;   /* how long this server has been using the return path */
+    uint64_t next_greeting_ms; /* the time until this server greets again */
+
+    /* From the peer's greetings. */
+    char address[ENVELOPE_ADDRESS_MAX]; /* that of the peer's connection at the listener */
+    size_t address_length;
+    uint64_t greetings; /* how many came from that address */
+    uint64_t greeting_age_ms;
+    bool has_broker;
+    bool peer_is_blocked; /* the peer cannot connect to this server */
+};
+
+/* The socket and the first frames of a message to a peer. */
+struct server_route {
+    struct zmq_socket *socket;
+    size_t count;
+    struct text frames[ZMQ_FRAMES_MAX];
+};
+
+struct replicated_state {
+    struct text names[SERVERS_MAX + 1]; /* the members' names, by number */
+    bool majority;                      /* QUORUM=majority */
+    uint64_t timeout_ms, patience_ms;   /* HEARTBEAT_TIMEOUT_MS, REPLICATION_TIMEOUT_MS */
+    struct bully bully;
+    struct fitness fitness;
+
+    struct zmq_socket reference; /* ZMQ_DEALER at the reference server: [][request] */
+    uint64_t next_heartbeat_ms;
+    bool ranked;                         /* the reference server has confirmed the rank */
+    char lists_warning[CHAT_REASON_MAX]; /* the reference server's last warning about SERVERS */
+
+    struct zmq_socket listener;                       /* ZMQ_ROUTER: from other servers */
+    struct zmq_socket peers[SERVERS_MAX + 1];         /* ZMQ_DEALER, by number: to other servers */
+    struct server_link links[SERVERS_MAX + 1];        /* by number */
+    struct replication_note batches[SERVERS_MAX + 1]; /* the note that is being collected for each peer */
+    uint64_t batched;                                 /* the set of peers that have a batch */
+    int64_t sent_seq[SERVERS_MAX + 1];                /* the last change sent to each peer */
+
+    uint64_t waits_since_ms; /* when this server began to wait for missing servers; else 0 */
+    char wait_refusal[300];  /* the refusal that names the missing servers */
+    uint64_t loading_peers;  /* the set of peers that are loading their files */
+
+    struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */
+    struct identity identities[SERVERS_MAX + 1]; /* by number, including this server's */
+    uint64_t foreign_ms;                         /* how long this server has yielded to another chat */
+    uint64_t awake_ms;                           /* the time since the start, without pauses */
+};
+
+/* After a failed commit, a server takes no part in elections and replication. */
+static inline bool server_is_mute(const struct server *server)
+{
+    return server->disk != DISK_WRITABLE;
+}
+
+/* ---- server_peers.c ---- */
+
+/* Open the listener, and the sockets to the other servers and the reference server. Both exit on errors. */
+void server_listen(struct server *server);
+void server_connect_peers(struct server *server);
+
+/* Asks the reference server for its list. A server that is fit to lead first sends a heartbeat. */
+void server_ask_reference(struct server *server);
+
+/* Copies the note and sends it after the next commit, possibly in a batch. */
+void server_send_note(struct server *server, unsigned to, const struct replication_note *note);
+
+/* ---- server_links.c ---- */
+
+struct server_route server_route_to(struct server *server, unsigned peer);
+struct fitness_links server_describe_links(const struct server *server);
+
+/* Handles the frames that arrive at the listener. Returns false if they are not a greeting. */
+bool server_hear_greeting(struct server *server, const struct text *frames, size_t count);
+
+void server_tick_links(struct server *server, uint64_t passed_ms);
+
+/* Logs that server `from` cannot connect to the port of server `to`. */
+void server_log_unreachable(struct server *server, unsigned from, unsigned to);
+
+/* ---- server_replicated.c ---- */
+
+/* Sets aside a log that has no clients' writes, and restarts the rules. */
+void server_start_afresh(struct server *server);
+
+/* ---- server_presence.c ---- */
+
+/* See `check_presence` in struct server_mode. */
+bool server_check_presence(struct server *server, uint64_t passed_ms);
+
+#endif
