@@ -76,49 +76,17 @@ struct silence history_find_silence(const struct history *history, int64_t from_
     return silence;
 }
 
-static bool has_given_up(const struct history *history, struct text client)
+/* Returns when the last request ended, or INT64_MIN. */
+static int64_t find_last_end_us(const struct history *history)
 {
-    uint32_t process = names_find(&history->process_names, client);
-
-    return process != NAMES_NONE && process_logs_event(history, &history->processes[process], EVENT_GIVE_UP);
-}
-
-static int64_t end_of_logs_us(const struct history *history)
-{
-    int64_t end_us = 0;
-
-    for (size_t p = 0; p < history->process_count; p++) {
-        end_us = MAX(end_us, history->processes[p].last_us);
-    }
-    return end_us;
-}
-
-/* Returns when the first client got its last answer. Later pauses may only mean that clients are done. A
- * client that gave up was never done. */
-static int64_t first_client_done_us(const struct history *history)
-{
-    struct names clients = {0};
-    uint32_t *last = names_new_none(history->operation_count); /* by client: its last answer */
-    int64_t done_us = INT64_MAX;
+    int64_t last_us = INT64_MIN;
 
     for (size_t i = 0; i < history->operation_count; i++) {
-        uint32_t answer = history->operations[i].complete;
-        struct text name = history_process_name(history, history->operations[i].client);
-        if (answer != HISTORY_NONE) { /* client1.7 is a request of client1 */
-            uint32_t *own = &last[names_number(&clients, text_take(&name, '.'))];
-            if (*own == HISTORY_NONE || history_time(history, answer) > history_time(history, *own)) {
-                *own = answer;
-            }
+        if (history->operations[i].complete != HISTORY_NONE) {
+            last_us = MAX(last_us, history_time(history, history->operations[i].complete));
         }
     }
-    for (uint32_t i = 0; i < clients.count; i++) {
-        bool gave_up = has_given_up(history, names_text(&clients, i));
-        int64_t own_us = gave_up ? end_of_logs_us(history) : history_time(history, last[i]);
-        done_us = MIN(done_us, own_us);
-    }
-    names_free(&clients);
-    free(last);
-    return done_us;
+    return last_us;
 }
 
 void summarize_clients(const struct history *history, struct clients_summary *clients)
@@ -132,8 +100,8 @@ void summarize_clients(const struct history *history, struct clients_summary *cl
     if (from_us == INT64_MAX) {
         return;
     }
-    int64_t to_us = first_client_done_us(history);
-    if (from_us < to_us && to_us != INT64_MAX) {
+    int64_t to_us = find_last_end_us(history);
+    if (from_us < to_us) {
         clients->silence = history_find_silence(history, from_us, to_us);
     }
 }

@@ -1,10 +1,8 @@
-/* Finds out whether the service stopped for the rest of a run. A group that does nothing violates no safety
- * guarantee, so the verdicts alone would hide that.
+/* Finds out whether the service stopped for the rest of a run, or a subscriber missed posts. A group that
+ * does nothing violates no safety guarantee, so the verdicts alone would hide that.
  *
  * Only writes show that the service works: a follower without its leader still answers reads. */
 #include "lab/judge/judge_parts.h"
-
-#define FAULTS_NAMED 3
 
 /* ---- requests ---- */
 
@@ -76,10 +74,8 @@ static void count_failures(const struct judging *judging, int64_t from_us, struc
         const struct operation *operation = &history->operations[i];
         bool ends_later =
             operation->complete == HISTORY_NONE || history_time(history, operation->complete) > from_us;
-        if (ends_later && !is_served(judging, operation)) {
-            outage->failed += operation->status != OPERATION_OK;
-            outage->unapplied += operation->status == OPERATION_OK;
-        }
+        outage->failed += operation->status != OPERATION_OK && ends_later;
+        outage->unapplied += operation->status == OPERATION_OK && !is_served(judging, operation);
     }
 }
 
@@ -90,11 +86,19 @@ static const struct event *intervention_at(const struct history *history, size_t
     return &history->events[history->interventions[index].event];
 }
 
+/* The role of the intervention's target. NAMES_NONE for a node of RabbitMQ, which has no log. */
+static uint32_t role_at(const struct history *history, size_t index)
+{
+    uint32_t target = history->interventions[index].process;
+
+    return target != HISTORY_NONE ? history->processes[target].role_name : NAMES_NONE;
+}
+
 /* The failure of an ordinary node affects only its own clients, as long as another node is up. */
 static bool can_stop_service(const struct history *history, size_t index)
 {
     uint32_t target = history->interventions[index].process;
-    uint32_t role = target != HISTORY_NONE ? history->processes[target].role_name : NAMES_NONE;
+    uint32_t role = role_at(history, index);
     bool is_ordinary =
         history_has_datagrams(history) || text_is_one_of(history_text(history, role), "node follower");
 
@@ -125,31 +129,124 @@ static size_t find_first_fault(const struct history *history, int64_t served_us)
     return first;
 }
 
+/* Returns when the lab ended the fault, or INT64_MAX. */
+static int64_t find_end_us(const struct history *history, size_t index)
+{
+    static const enum event_kind ends[] = {
+        [EVENT_KILL] = EVENT_RESTART, [EVENT_PAUSE] = EVENT_RESUME, [EVENT_PARTITION] = EVENT_HEAL};
+    const struct event *fault = intervention_at(history, index);
+
+    for (size_t i = index + 1; i < history->intervention_count; i++) {
+        const struct event *event = intervention_at(history, i);
+        if (event->kind == ends[fault->kind] && event->target == fault->target) {
+            return event->wall_us;
+        }
+    }
+    return INT64_MAX;
+}
+
+/* The moment at which the service stopped. */
+struct breakdown {
+    int64_t served_us, failed_us; /* when the last served write began, and the first failure after it */
+    size_t first;                 /* the first of the faults between these times, which are its triggers */
+};
+
+/* A fault that is still in effect adds to a trigger if it hits the same role, as two kills take a majority of
+ * the acceptors. A partition may hit any role. A later fault also counts if it prolongs a trigger. */
+static bool is_cause(const struct history *history, const struct breakdown *breakdown, size_t index)
+{
+    if (!can_stop_service(history, index)) {
+        return false;
+    }
+    int64_t end_us = find_end_us(history, index);
+    if (end_us < breakdown->served_us) {
+        return false;
+    }
+    for (size_t i = breakdown->first; i < history->intervention_count; i++) {
+        const struct event *trigger = intervention_at(history, i);
+        if (trigger->wall_us > breakdown->failed_us || !can_stop_service(history, i)) {
+            continue;
+        }
+        bool has_partition =
+            trigger->kind == EVENT_PARTITION || intervention_at(history, index)->kind == EVENT_PARTITION;
+        bool prolongs = index > i && end_us > find_end_us(history, i);
+        if (role_at(history, i) == role_at(history, index) || has_partition || prolongs) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void find_breakdown(const struct judging *judging, struct outage *outage)
+{
+    const struct history *history = judging->history;
+    struct breakdown breakdown = {.served_us = find_last_service_us(judging)};
+
+    breakdown.first = find_first_fault(history, breakdown.served_us);
+    if (breakdown.first == history->intervention_count) {
+        return;
+    }
+    int64_t fault_us = intervention_at(history, breakdown.first)->wall_us;
+    breakdown.failed_us = find_next_failure_us(judging, MAX(fault_us, breakdown.served_us));
+    if (breakdown.failed_us == INT64_MAX) {
+        return;
+    }
+    outage->causes = memory_new(history->intervention_count * sizeof *outage->causes);
+    for (size_t i = 0; i < history->intervention_count; i++) {
+        if (is_cause(history, &breakdown, i)) {
+            outage->causes[outage->count++] = i;
+        }
+    }
+    count_failures(judging, fault_us, outage);
+}
+
+/* ---- subscribers ---- */
+
+/* The lab's subscribers listen to every channel. Records this one if it has missed the most posts so far. */
+static void count_missed_posts(const struct history *history, uint32_t subscriber, struct outage *outage)
+{
+    const struct process *log = &history->processes[subscriber];
+    bool *has_received = memory_new_zeroed(history->command_count, sizeof *has_received);
+    uint32_t publish = names_find(&history->texts, text_of("publish"));
+    uint64_t missed = 0;
+
+    for (size_t i = 0; i < log->event_count; i++) {
+        uint32_t command = history->events[log->events[i]].command;
+        if (command != HISTORY_NONE) {
+            has_received[command] = true;
+        }
+    }
+    outage->posts = 0;
+    for (size_t i = 0; publish != NAMES_NONE && i < history->operation_count; i++) {
+        const struct operation *operation = &history->operations[i];
+        if (operation->status == OPERATION_OK && history->commands[operation->command].type_name == publish) {
+            outage->posts++;
+            missed += !has_received[operation->command];
+        }
+    }
+    if (missed > outage->missed_posts) {
+        outage->missed_posts = missed;
+        outage->subscriber = subscriber;
+    }
+    free(has_received);
+}
+
 struct outage judging_find_outage(const struct judging *judging)
 {
     const struct history *history = judging->history;
+    struct outage outage = {0};
 
-    if (history->intervention_count == 0 || history->running || history->operations_unclear) {
-        return (struct outage){0};
+    if (history->running || history->operations_unclear) {
+        return outage;
     }
-    int64_t served_us = find_last_service_us(judging);
-    struct outage outage = {.first = find_first_fault(history, served_us)};
-    if (outage.first == history->intervention_count) {
-        return (struct outage){0};
+    if (history->intervention_count > 0) {
+        find_breakdown(judging, &outage);
     }
-    int64_t fault_us = intervention_at(history, outage.first)->wall_us;
-    int64_t failed_us = find_next_failure_us(judging, MAX(fault_us, served_us));
-    if (failed_us == INT64_MAX) {
-        return (struct outage){0};
-    }
-    for (size_t i = outage.first; i < history->intervention_count; i++) {
-        if (intervention_at(history, i)->wall_us > failed_us ||
-            !event_begins_fault(intervention_at(history, i))) {
-            break;
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        if (history->processes[p].subscribes) {
+            count_missed_posts(history, p, &outage);
         }
-        outage.count++;
     }
-    count_failures(judging, MIN(fault_us, served_us), &outage);
     return outage;
 }
 
@@ -158,12 +255,24 @@ struct outage judging_find_outage(const struct judging *judging)
 /* Appends "kill acceptor-1, kill acceptor-2". */
 static void describe_faults(const struct history *history, const struct outage *outage, struct buffer *out)
 {
-    for (size_t i = 0; i < MIN(outage->count, FAULTS_NAMED); i++) {
-        const struct event *fault = intervention_at(history, outage->first + i);
+    for (size_t i = 0; i < outage->count; i++) {
+        const struct event *fault = intervention_at(history, outage->causes[i]);
         buffer_add_format(out, "%s%s ", i > 0 ? ", " : "", event_kind_name(fault->kind));
         describe_name(out, history, fault->target);
     }
-    buffer_add_string(out, outage->count > FAULTS_NAMED ? ", …" : "");
+}
+
+bool outage_describe_missed_posts(const struct history *history, const struct outage *outage,
+                                  const char *separator, struct buffer *out)
+{
+    if (outage->missed_posts > 0) {
+        buffer_add_string(out, separator);
+        sentence_add(out, history, _("{1} received only {2} of {3} acknowledged posts"),
+                     the_process(outage->subscriber),
+                     the_count((int64_t)(outage->posts - outage->missed_posts)),
+                     the_count((int64_t)outage->posts));
+    }
+    return outage->missed_posts > 0;
 }
 
 bool outage_describe(const struct history *history, const struct outage *outage, struct buffer *sentence)
@@ -193,5 +302,10 @@ bool outage_describe(const struct history *history, const struct outage *outage,
         buffer_add_format(sentence, _("The clients gave up %" PRIu64 " of their %" PRIu64 " commands."),
                           history->given_up, history->given_up + sent);
     }
-    return outage->count > 0 || history->given_up > 0;
+    bool has_begun = outage->count > 0 || history->given_up > 0;
+    if (outage_describe_missed_posts(history, outage, has_begun ? " " : "", sentence)) {
+        buffer_add_char(sentence, '.');
+        return true;
+    }
+    return has_begun;
 }

@@ -69,7 +69,9 @@ void verdict_doubt_lost_link(struct verdict *verdict, const struct lost_link *li
 {
     verdict_doubt_that(verdict,
                        lost_link_is_from_broker(link)
-                           ? _("{1} stopped while its link to the broker was down, so the logs prove no loss")
-                           : _("{1} stopped while its link to a peer was down, so the logs prove no loss"),
+                           ? _("{1} stopped while its link to the broker was down, so the logs cannot show "
+                               "whether a command was lost")
+                           : _("{1} stopped while its link to a peer was down, so the logs cannot show "
+                               "whether a command was lost"),
                        the_process(link->process));
 }

@@ -109,7 +109,7 @@ static void add_outage(cJSON *document, const struct report *report)
     cJSON *object = cJSON_AddObjectToObject(document, "outage");
     cJSON *faults = cJSON_AddArrayToObject(object, "after");
     for (size_t i = 0; i < outage->count; i++) {
-        add_intervention(faults, history, &history->interventions[outage->first + i]);
+        add_intervention(faults, history, &history->interventions[outage->causes[i]]);
     }
     document_add_unsigned(object, "failed", outage->failed);
     document_add_unsigned(object, "unapplied", outage->unapplied);

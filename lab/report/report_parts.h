@@ -6,7 +6,7 @@
 
 /* ---- report_text.c ---- */
 
-/* Prints a headline if the service stopped, or if clients gave up. */
+/* Prints a headline if the service stopped, clients gave up, or a subscriber missed posts. */
 void report_print_outage(struct page *page);
 
 /* Prints the counts, the clients' results and the lab's interventions. */
@@ -26,7 +26,8 @@ enum style report_style_of(const struct report *report, enum guarantee guarantee
 /* Prints the keys that differ. Then prints all steps of a short run, or else where the orders diverge. */
 void report_print_tables(struct page *page);
 
-/* Prints only one of these tables. A brief one has a few rows, even for a short run. */
-void report_print_best_table(struct page *page, bool is_brief);
+/* Prints at most one of these tables, which has the commands of the guarantee's counterexample. Pass
+ * GUARANTEE_COUNT if there is none. A brief table has a few rows, even for a short run. */
+void report_print_best_table(struct page *page, enum guarantee guarantee, bool is_brief);
 
 #endif

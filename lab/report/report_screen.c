@@ -30,12 +30,41 @@ struct layout {
 
 /* ---- the counterexample ---- */
 
-/* Returns GUARANTEE_COUNT if none is violated. The story of convergence has both the harm and its cause: an
- * order, a loss or a duplicate. In the chat, two primaries are the cause of the other violations. */
+/* True if the story tells what a fault did. Delays do not count, because they only make races more likely. */
+static bool shows_fault(const struct judgement *judgement, enum guarantee guarantee)
+{
+    const struct verdict *verdict = &judgement->verdicts[guarantee];
+
+    if (verdict->outcome != OUTCOME_VIOLATED || verdict->is_race) {
+        return false;
+    }
+    for (size_t i = 0; i < verdict->evidence_count; i++) {
+        const struct event *line = &verdict->history->events[verdict->evidence[i]];
+        if (event_is_intervention(line) ||
+            history_is_fault(verdict->history, line, "loss reorder partition")) {
+            return true;
+        }
+    }
+    /* No race loses or repeats a command. */
+    return guarantee == GUARANTEE_CONVERGENCE || guarantee == GUARANTEE_DELIVERY ||
+           guarantee == GUARANTEE_NO_DUPLICATES;
+}
+
+/* Returns GUARANTEE_COUNT if none is violated. The effect of a fault comes before a race, which may be
+ * chance. The story of convergence has both the harm and its cause. In the chat, two primaries are the cause
+ * of the other violations. */
 static enum guarantee choose_counterexample(const struct judgement *judgement)
 {
     static const enum guarantee preferred[] = {GUARANTEE_CONVERGENCE, GUARANTEE_TOTAL, GUARANTEE_ONE_PRIMARY};
 
+    if (shows_fault(judgement, GUARANTEE_CONVERGENCE)) {
+        return GUARANTEE_CONVERGENCE;
+    }
+    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
+        if (shows_fault(judgement, g)) {
+            return g;
+        }
+    }
     for (size_t i = 0; i < COUNT_OF(preferred); i++) {
         if (judgement->verdicts[preferred[i]].outcome == OUTCOME_VIOLATED) {
             return preferred[i];
@@ -48,36 +77,47 @@ static enum guarantee choose_counterexample(const struct judgement *judgement)
     return first;
 }
 
-static void print_counterexample(struct page *page, enum brevity brevity)
+static void print_counterexample(struct page *page, enum guarantee chosen, enum brevity brevity)
 {
     const struct judgement *judgement = &page->report->judgement;
-    enum guarantee chosen = choose_counterexample(judgement);
 
-    if (chosen == GUARANTEE_COUNT) {
-        return;
-    }
-    fputc('\n', page->out);
     if (brevity < OMIT_EVIDENCE) {
         report_print_counterexample(page, chosen);
     } else {
         page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(chosen),
                          buffer_text(&judgement->verdicts[chosen].story));
     }
+    fputc('\n', page->out);
+    luck_print_expected(page, page->report, chosen);
 }
 
 /* ---- verdicts that share a line ---- */
 
-/* The words that follow a guarantee's title. They may be empty. */
-static struct text remark_on(const struct report *report, enum guarantee guarantee, enum brevity brevity)
+/* Returns an empty text if the screen has no room for the finding. */
+static struct text finding_of(const struct verdict *verdict, enum brevity brevity)
 {
     static const enum brevity grouped_from[] = {
         [OUTCOME_HOLDS] = GROUP_HELD, [OUTCOME_VIOLATED] = GROUP_VIOLATED, [OUTCOME_UNKNOWN] = GROUP_UNKNOWN};
-    const struct verdict *verdict = &report->judgement.verdicts[guarantee];
 
-    if (brevity < grouped_from[verdict->outcome]) {
-        return buffer_text(&verdict->finding);
+    return brevity < grouped_from[verdict->outcome] ? buffer_text(&verdict->finding) : text_of("");
+}
+
+/* Replaces `out` by the words that follow a guarantee's title, and returns them. They may be empty. */
+static struct text remark_on(const struct report *report, enum guarantee guarantee, enum brevity brevity,
+                             struct buffer *out)
+{
+    const struct verdict *verdict = &report->judgement.verdicts[guarantee];
+    const struct text pieces[] = {text_of(verdict->so_far ? _("so far") : ""),
+                                  text_of(luck_mark(report, guarantee)), finding_of(verdict, brevity)};
+
+    buffer_clear(out);
+    for (size_t i = 0; i < COUNT_OF(pieces); i++) {
+        if (pieces[i].length > 0) {
+            buffer_add_string(out, out->length > 0 ? "; " : "");
+            buffer_add_text(out, pieces[i]);
+        }
     }
-    return text_of(luck_remark(report, guarantee));
+    return text_of(buffer_string(out));
 }
 
 /* Prints the sign and the title after `column`, or on a new line. Returns the column behind them. */
@@ -101,7 +141,8 @@ static void print_group(struct page *page, enum guarantee first, enum brevity br
 {
     const struct judgement *judgement = &page->report->judgement;
     const struct verdict *verdict = &judgement->verdicts[first];
-    struct text remark = remark_on(page->report, first, brevity);
+    struct buffer room = {0};
+    struct text remark = remark_on(page->report, first, brevity, &room);
     struct buffer *words = &page->scratch;
     size_t column = 0;
     size_t count = 0;
@@ -109,23 +150,21 @@ static void print_group(struct page *page, enum guarantee first, enum brevity br
     for (enum guarantee g = first; g < judgement->end; g++) {
         const struct verdict *other = &judgement->verdicts[g];
         if (!other->not_applicable && other->outcome == verdict->outcome &&
-            text_equal(remark, remark_on(page->report, g, brevity))) {
+            text_equal(remark, remark_on(page->report, g, brevity, words))) {
             column = print_title(page, g, column);
             is_printed[g] = true;
             count++;
         }
     }
-    if (remark.length > 0 || verdict->so_far) {
+    if (remark.length > 0) {
         buffer_clear(words);
         buffer_add_string(words, count > 1 ? _(" (each: ") : " (");
-        if (verdict->so_far) {
-            buffer_add_format(words, "%s%s", _("so far"), remark.length > 0 ? "; " : "");
-        }
         buffer_add_text(words, remark);
         buffer_add_char(words, ')');
         page_print_line(page, buffer_text(words), column, 4);
     }
     fputc('\n', page->out);
+    buffer_free(&room);
 }
 
 static void print_groups(struct page *page, enum brevity brevity)
@@ -148,6 +187,7 @@ static void print_groups(struct page *page, enum brevity brevity)
 static void print_screen(struct page *page, struct layout layout)
 {
     enum brevity brevity = layout.brevity;
+    enum guarantee chosen = choose_counterexample(&page->report->judgement);
 
     report_print_outage(page);
     if (brevity < OMIT_SUMMARY) {
@@ -161,11 +201,12 @@ static void print_screen(struct page *page, struct layout layout)
         print_groups(page, brevity);
     }
     if (brevity < OMIT_TABLE) {
-        report_print_best_table(page, layout.has_brief_table);
+        report_print_best_table(page, chosen, layout.has_brief_table);
     }
-    print_counterexample(page, brevity);
     fputc('\n', page->out);
-    if (brevity < BRIEF_NOTES) {
+    if (chosen != GUARANTEE_COUNT) {
+        print_counterexample(page, chosen, brevity);
+    } else if (brevity < BRIEF_NOTES) {
         luck_print(page, page->report, "");
     } else {
         luck_print_briefly(page, page->report);

@@ -4,12 +4,13 @@
 #include "lab/report/columns.h"
 #include "lab/report/report_parts.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #define ORDER_ROWS_BEFORE 2 /* rows around the first difference */
 #define ORDER_ROWS_AFTER  4
 #define DIFFERENCES_SHOWN 12
-#define BRIEF_ROWS        3 /* of either table, on one screen */
+#define BRIEF_ROWS        3 /* of the keys, on one screen */
 #define BRIEF_STEPS       6
 #define REPLICAS_SHOWN    5
 #define CELL_MAX          24 /* columns */
@@ -31,20 +32,50 @@ static size_t fit_cells(const struct page *page, size_t used, size_t count)
 /* The first column names the rows. */
 struct table {
     struct column columns[1 + REPLICAS_SHOWN];
+    uint32_t processes[REPLICAS_SHOWN]; /* of the other columns, sorted by name */
     size_t replicas;
 };
 
-static void table_begin(struct table *table, const struct report *report, const char *margin,
-                        const char *corner)
+/* Gives the process a column, unless it has one or the table is full. */
+static void table_include(struct table *table, uint32_t process)
 {
-    *table = (struct table){.columns[0].margin = margin,
-                            .replicas = MIN(REPLICAS_SHOWN, report->judgement.replica_count)};
+    for (size_t r = 0; r < table->replicas; r++) {
+        if (table->processes[r] == process) {
+            return;
+        }
+    }
+    if (table->replicas < REPLICAS_SHOWN) {
+        table->processes[table->replicas++] = process;
+    }
+}
+
+/* Puts node9 before node10. */
+static int compare_names(const void *a, const void *b, void *history)
+{
+    const uint32_t *first = a;
+    const uint32_t *second = b;
+    return strverscmp(history_process_name(history, *first).bytes,
+                      history_process_name(history, *second).bytes);
+}
+
+/* The two replicas that `story` compares get a column first. `story` may be NULL. */
+static void table_begin(struct table *table, const struct report *report, const struct verdict *story,
+                        const char *margin, const char *corner)
+{
+    *table = (struct table){.columns[0].margin = margin};
+    for (size_t i = 0; story != NULL && i < COUNT_OF(story->compared); i++) {
+        table_include(table, story->compared[i]);
+    }
+    for (size_t r = 0; r < report->judgement.replica_count; r++) {
+        table_include(table, report->judgement.replicas[r]);
+    }
+    qsort_r(table->processes, table->replicas, sizeof *table->processes, compare_names,
+            (void *)&report->history);
     column_add(&table->columns[0], STYLE_PLAIN, text_of(corner));
     for (size_t r = 0; r < table->replicas; r++) {
         struct column *column = &table->columns[1 + r];
         column->margin = "  ";
-        column_add(column, STYLE_STRONG,
-                   history_process_name(&report->history, report->judgement.replicas[r]));
+        column_add(column, STYLE_STRONG, history_process_name(&report->history, table->processes[r]));
     }
 }
 
@@ -61,30 +92,52 @@ static void table_print(const struct page *page, struct table *table, const char
     columns_print(page, table->columns, 1 + table->replicas);
 }
 
-static struct text final_value(const struct history *history, uint32_t last_set)
-{
-    uint32_t value = history_value_at(history, last_set);
+/* ---- final values ---- */
 
-    if (value != NAMES_NONE) {
-        return history_text(history, value);
+/* `process` must be among the judgement's replicas. */
+static struct text final_value(const struct report *report, const struct difference *difference,
+                               uint32_t process)
+{
+    size_t replica = 0;
+
+    while (report->judgement.replicas[replica] != process) {
+        replica++;
     }
-    return text_of(_("not set"));
+    uint32_t value = history_value_at(&report->history, difference->last_set[replica]);
+    return value != NAMES_NONE ? history_text(&report->history, value) : text_of(_("not set"));
 }
 
+/* Returns the index of the key that the story of convergence is about. Its first line sets that key. */
+static size_t find_difference(const struct report *report, const struct verdict *story)
+{
+    uint32_t key = history_command_at(&report->history, story->evidence[0])->key;
+    size_t index = 0;
+
+    while (report->judgement.differences[index].key != key) {
+        index++;
+    }
+    return index;
+}
+
+/* Prints up to `most` keys, including that of the story of convergence. */
 static void print_differences(const struct page *page, size_t most)
 {
-    const struct history *history = &page->report->history;
-    const struct judgement *judgement = &page->report->judgement;
+    const struct report *report = page->report;
+    const struct judgement *judgement = &report->judgement;
+    const struct verdict *convergence = &judgement->verdicts[GUARANTEE_CONVERGENCE];
+    const struct verdict *story = convergence->outcome == OUTCOME_VIOLATED ? convergence : NULL;
     size_t shown = MIN(most, judgement->difference_count);
+    size_t told = story != NULL ? find_difference(report, story) : 0;
     struct table table;
 
-    table_begin(&table, page->report, "      ", _("key"));
-    for (size_t d = 0; d < shown; d++) {
-        const struct difference *difference = &judgement->differences[d];
-        column_add(&table.columns[0], STYLE_PLAIN, history_text(history, difference->key));
+    table_begin(&table, report, story, "      ", _("key"));
+    for (size_t row = 0; row < shown; row++) {
+        bool is_last = row + 1 == shown;
+        const struct difference *difference = &judgement->differences[is_last ? MAX(row, told) : row];
+        column_add(&table.columns[0], STYLE_PLAIN, history_text(&report->history, difference->key));
         for (size_t r = 0; r < table.replicas; r++) {
-            struct text value = final_value(history, difference->last_set[r]);
-            bool same = text_equal(value, final_value(history, difference->last_set[0]));
+            struct text value = final_value(report, difference, table.processes[r]);
+            bool same = text_equal(value, final_value(report, difference, table.processes[0]));
             column_add(&table.columns[1 + r], same ? STYLE_PLAIN : STYLE_BAD, value);
         }
     }
@@ -94,12 +147,14 @@ static void print_differences(const struct page *page, size_t most)
     }
 }
 
+/* ---- orders ---- */
+
 /* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were
  * read. It reads only the first life, because the positions in later lives cannot be compared between
  * replicas. */
-static uint32_t next_command(const struct report *report, size_t replica, size_t *next)
+static uint32_t next_command(const struct report *report, uint32_t process, size_t *next)
 {
-    const struct life *life = &report->history.processes[report->judgement.replicas[replica]].lives[0];
+    const struct life *life = &report->history.processes[process].lives[0];
 
     while (*next < life->event_count) {
         const struct event *event = &report->history.events[life->events[(*next)++]];
@@ -122,8 +177,8 @@ static size_t find_divergence(const struct report *report)
     for (size_t r = 1; r < report->judgement.replica_count; r++) {
         size_t next[2] = {0, 0};
         for (size_t place = 1; divergence == 0 || place < divergence; place++) {
-            uint32_t one = next_command(report, 0, &next[0]);
-            uint32_t other = next_command(report, r, &next[1]);
+            uint32_t one = next_command(report, report->judgement.replicas[0], &next[0]);
+            uint32_t other = next_command(report, report->judgement.replicas[r], &next[1]);
             if (one == HISTORY_NONE || other == HISTORY_NONE) {
                 break;
             }
@@ -135,38 +190,90 @@ static size_t find_divergence(const struct report *report)
     return divergence;
 }
 
-static void print_orders(struct page *page, size_t divergence, size_t rows_before, size_t rows_after)
+/* Adds the commands that the replicas delivered at one place. */
+static void add_place(struct page *page, struct table *table, const char *mark, size_t place,
+                      const uint32_t *commands)
+{
+    column_add(&table->columns[0], STYLE_PLAIN, text_of(STRING_OF("%s %5zu", mark, place)));
+    for (size_t r = 0; r < table->replicas; r++) {
+        buffer_clear(&page->scratch);
+        if (commands[r] != HISTORY_NONE) {
+            describe_command(&page->scratch, &page->report->history, commands[r]);
+        }
+        column_add(&table->columns[1 + r], commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
+                   text_of(buffer_string(&page->scratch)));
+    }
+}
+
+/* Reads the next delivery of each column. Returns false if all have ended. */
+static bool next_place(const struct report *report, const struct table *table, size_t *next,
+                       uint32_t *commands)
+{
+    bool has_command = false;
+
+    for (size_t r = 0; r < table->replicas; r++) {
+        commands[r] = next_command(report, table->processes[r], &next[r]);
+        has_command |= commands[r] != HISTORY_NONE;
+    }
+    return has_command;
+}
+
+static void print_orders(struct page *page, size_t divergence)
 {
     size_t next[REPLICAS_SHOWN] = {0};
     uint32_t commands[REPLICAS_SHOWN] = {0};
     struct table table;
 
-    table_begin(&table, page->report, "    ", STRING_OF("  %s", _("place")));
-    for (size_t place = 1; place <= divergence + rows_after; place++) {
-        bool has_command = false;
-        for (size_t r = 0; r < table.replicas; r++) {
-            commands[r] = next_command(page->report, r, &next[r]);
-            has_command |= commands[r] != HISTORY_NONE;
-        }
-        if (!has_command && place > divergence) {
-            break;
-        }
-        if (place + rows_before < divergence) {
-            continue;
-        }
-        column_add(&table.columns[0], STYLE_PLAIN,
-                   text_of(STRING_OF("%s %5zu", place == divergence ? "→" : " ", place)));
-        for (size_t r = 0; r < table.replicas; r++) {
-            buffer_clear(&page->scratch);
-            if (commands[r] != HISTORY_NONE) {
-                describe_command(&page->scratch, &page->report->history, commands[r]);
-            }
-            column_add(&table.columns[1 + r], commands[r] == commands[0] ? STYLE_PLAIN : STYLE_BAD,
-                       text_of(buffer_string(&page->scratch)));
+    table_begin(&table, page->report, NULL, "    ", STRING_OF("  %s", _("place")));
+    for (size_t place = 1;
+         place <= divergence + ORDER_ROWS_AFTER && next_place(page->report, &table, next, commands);
+         place++) {
+        if (place + ORDER_ROWS_BEFORE >= divergence) {
+            add_place(page, &table, place == divergence ? "→" : " ", place, commands);
         }
     }
     table_print(page, &table, _("Where the delivery orders diverge"));
 }
+
+static bool cites_delivery(const struct verdict *story, uint32_t process, uint32_t command)
+{
+    for (size_t i = 0; i < story->evidence_count; i++) {
+        const struct event *line = &story->history->events[story->evidence[i]];
+        if (line->process == process && line->command == command) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Prints the places at which the story's two replicas delivered its two commands, unless that was after a
+ * restart. */
+static void print_race(struct page *page, const struct verdict *story)
+{
+    size_t next[REPLICAS_SHOWN] = {0};
+    uint32_t commands[REPLICAS_SHOWN] = {0};
+    struct table table;
+
+    for (size_t i = 0; i < story->evidence_count; i++) {
+        const struct life *life = history_life_of(story->history, story->evidence[i]);
+        if (life == NULL || life->number > 1) {
+            return;
+        }
+    }
+    table_begin(&table, page->report, story, "    ", STRING_OF("  %s", _("place")));
+    for (size_t place = 1; next_place(page->report, &table, next, commands); place++) {
+        bool is_cited = false;
+        for (size_t r = 0; r < table.replicas; r++) {
+            is_cited |= cites_delivery(story, table.processes[r], commands[r]);
+        }
+        if (is_cited) {
+            add_place(page, &table, " ", place, commands);
+        }
+    }
+    table_print(page, &table, _("Where the delivery orders diverge"));
+}
+
+/* ---- all steps of a short run ---- */
 
 /* True if one table can show all that the replicas of a store did. A restart would need an explanation. */
 static bool is_short_run(const struct report *report, size_t steps_max)
@@ -197,10 +304,10 @@ static bool print_steps(const struct page *page, size_t most)
     const struct history *history = &page->report->history;
     struct table table;
 
-    table_begin(&table, page->report, "    ", "");
+    table_begin(&table, page->report, NULL, "    ", "");
     size_t room = fit_cells(page, strlen(table.columns[0].margin), table.replicas);
     for (size_t r = 0; r < table.replicas; r++) {
-        const struct process *process = &history->processes[page->report->judgement.replicas[r]];
+        const struct process *process = &history->processes[table.processes[r]];
         struct column *column = &table.columns[1 + r];
         for (size_t i = 0; i < process->event_count; i++) {
             if (event_is_step(history, process->events[i])) {
@@ -231,25 +338,25 @@ void report_print_tables(struct page *page)
     }
     bool has_shown_all = is_short_run(page->report, STEPS_SHOWN) && print_steps(page, COLUMN_ROWS_MAX);
     if (divergence > 0 && !has_shown_all) {
-        print_orders(page, divergence, ORDER_ROWS_BEFORE, ORDER_ROWS_AFTER);
+        print_orders(page, divergence);
     }
 }
 
-void report_print_best_table(struct page *page, bool is_brief)
+void report_print_best_table(struct page *page, enum guarantee guarantee, bool is_brief)
 {
+    const struct verdict *verdicts = page->report->judgement.verdicts;
     bool is_short = is_short_run(page->report, COLUMN_ROWS_MAX - 1);
-    bool has_differences = page->report->judgement.difference_count > 0;
-    size_t divergence = find_divergence(page->report);
+    bool is_race = guarantee != GUARANTEE_COUNT && verdicts[guarantee].is_race;
 
     if (!is_brief && is_short && print_steps(page, COLUMN_ROWS_MAX)) {
         return;
     }
-    /* In a long run, the first divergence has little to do with the final values. */
-    if (divergence > 0 && (is_short || !has_differences)) {
-        print_orders(page, divergence, 0, BRIEF_ROWS - 1);
-    } else if (has_differences) {
+    /* In a long run, the final values say more than two of many places. */
+    if (is_race && (is_short || guarantee == GUARANTEE_TOTAL)) {
+        print_race(page, &verdicts[guarantee]);
+    } else if (guarantee == GUARANTEE_CONVERGENCE) {
         print_differences(page, BRIEF_ROWS);
-    } else if (is_short) {
+    } else if (is_short && guarantee == GUARANTEE_COUNT) {
         print_steps(page, BRIEF_STEPS);
     }
 }

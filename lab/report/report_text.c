@@ -326,7 +326,7 @@ void report_print_verdicts(struct page *page)
             continue;
         }
         page_print_padded(page, "", sign_end - text_width(text_of(verdict_sign(verdict))));
-        const char *luck = luck_remark(page->report, g);
+        const char *mark = luck_mark(page->report, g);
         page_print(page, report_style_of(page->report, g), verdict_sign(verdict));
         fputc(' ', page->out);
         page_print_padded(page, guarantee_title(g), width + 1);
@@ -335,8 +335,8 @@ void report_print_verdicts(struct page *page)
             buffer_add_format(&page->scratch, "%s: ", _("so far"));
         }
         buffer_add_text(&page->scratch, buffer_text(&verdict->finding));
-        if (luck != NULL) {
-            buffer_add_format(&page->scratch, " (%s)", luck);
+        if (mark != NULL) {
+            buffer_add_format(&page->scratch, " (%s)", mark);
         }
         page_print_line(page, buffer_text(&page->scratch), sign_end + 2 + width, sign_end + 2 + width);
         fputc('\n', page->out);
