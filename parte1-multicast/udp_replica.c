@@ -143,8 +143,9 @@ static void check_name(struct udp_replica *replica, const struct message *messag
         replica->name_conflict = true;
         multicast_format_address(from, address);
         log_say(&replica->log, LOG_WARNING, "connect",
-                "the process at %s also uses the name %s: give each node its own NODE_ID", address,
-                replica->id);
+                "the process at %s also uses the name %s: give each node its own NODE_ID. If it is another "
+                "user's, separate the groups with MULTICAST_PORT",
+                address, replica->id);
     }
 }
 

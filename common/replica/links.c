@@ -38,7 +38,9 @@ static int read_names(struct links *links, const char *id, struct error *error)
     bool recovers = group->control != NULL;
 
     snprintf(links->name_conflict, sizeof links->name_conflict,
-             "another process already uses the name %s: stop it, or set another NODE_ID", id);
+             "another process already uses the name %s: stop it, or set another NODE_ID. If it is another "
+             "user's, separate the groups with QUEUE_SUFFIX",
+             id);
     if (links_name(links->exchange, group->variable, group->exchange, error) != 0 ||
         links_queue(links->queue, id, group->queue, error) != 0 ||
         links_queue(links->lock, id, recovers ? "_control" : "_lock", error) != 0) {

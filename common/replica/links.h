@@ -28,7 +28,7 @@ struct links {
 
     char exchange[LINKS_NAME_MAX], queue[LINKS_NAME_MAX], lock[LINKS_NAME_MAX];
     char control_exchange[LINKS_NAME_MAX], control_queue[LINKS_NAME_MAX]; /* "" without recovery */
-    char name_conflict[160]; /* logged while another process holds `lock` */
+    char name_conflict[220]; /* logged while another process holds `lock` */
 
     struct amqp_options amqp;
     struct amqp_link publisher, consumer; /* two links, so that a blocked publisher still receives */

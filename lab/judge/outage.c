@@ -197,7 +197,9 @@ static void find_breakdown(const struct judging *judging, struct outage *outage)
             outage->causes[outage->count++] = i;
         }
     }
-    count_failures(judging, fault_us, outage);
+    if (outage->count > 0) {
+        count_failures(judging, intervention_at(history, outage->causes[0])->wall_us, outage);
+    }
 }
 
 /* ---- subscribers ---- */
@@ -262,6 +264,17 @@ static void describe_faults(const struct history *history, const struct outage *
     }
 }
 
+/* Parte 1 has no requests. Its clients give up each command that has no send line. */
+static uint64_t count_sent(const struct history *history)
+{
+    uint64_t sends = 0;
+
+    for (size_t p = 0; p < history->process_count; p++) {
+        sends += history->processes[p].send_count;
+    }
+    return history->operation_count > 0 ? history->operation_count : sends;
+}
+
 bool outage_describe_missed_posts(const struct history *history, const struct outage *outage,
                                   const char *separator, struct buffer *out)
 {
@@ -297,10 +310,9 @@ bool outage_describe(const struct history *history, const struct outage *outage,
                           outage->failed);
     }
     if (history->given_up > 0) {
-        uint64_t sent = history->operation_count > 0 ? history->operation_count : history->command_count;
         buffer_add_string(sentence, outage->count > 0 ? " " : "");
         buffer_add_format(sentence, _("The clients gave up %" PRIu64 " of their %" PRIu64 " commands."),
-                          history->given_up, history->given_up + sent);
+                          history->given_up, history->given_up + count_sent(history));
     }
     bool has_begun = outage->count > 0 || history->given_up > 0;
     if (outage_describe_missed_posts(history, outage, has_begun ? " " : "", sentence)) {

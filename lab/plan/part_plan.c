@@ -128,25 +128,37 @@ unsigned part_plan_broker(const char *target)
     return number.length == 0 ? 1 : (unsigned)strtoul(number.bytes, NULL, 10);
 }
 
-const char *part_plan_resolve(const struct part_plan *plan, const char *name)
+unsigned part_plan_find_alias(const struct part_plan *plan, unsigned nodes, struct text name)
 {
-    if (plan->first_alias != NULL && strcmp(name, plan->first_alias) == 0) {
-        return "node1";
+    for (unsigned number = 1; plan->first_alias != NULL && number <= nodes; number++) {
+        const char *alias = number == 1 ? plan->first_alias : STRING_OF("%s%u", plan->other_role, number - 1);
+        if (text_is_caseless(name, alias)) {
+            return number;
+        }
     }
-    if (plan->leader_other != NULL && strcmp(name, plan->leader_other) == 0) {
-        return plan->leader_alias;
-    }
-    return name;
+    return 0;
 }
 
-static void resolve_aliases(const struct part_plan *plan, unsigned brokers, char *target)
+void part_plan_resolve(const struct part_plan *plan, unsigned nodes, char name[SCHEDULE_TARGET_MAX])
+{
+    unsigned number = part_plan_find_alias(plan, nodes, text_of(name));
+
+    if (number > 0) {
+        part_plan_name(MEMBER_NODE, number, name, SCHEDULE_TARGET_MAX);
+    } else if (plan->leader_other != NULL && strcmp(name, plan->leader_other) == 0) {
+        text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->leader_alias));
+    }
+}
+
+static void resolve_aliases(const struct part_plan *plan, unsigned nodes, unsigned brokers, char *target)
 {
     char resolved[SCHEDULE_TARGET_MAX] = "";
     char name[SCHEDULE_TARGET_MAX];
 
     for (const char *rest = target; schedule_next_name(&rest, name, sizeof name);) {
         bool is_first_broker = brokers > 1 && strcmp(name, "broker") == 0;
-        schedule_add_name(resolved, text_of(is_first_broker ? "broker1" : part_plan_resolve(plan, name)));
+        part_plan_resolve(plan, nodes, name);
+        schedule_add_name(resolved, text_of(is_first_broker ? "broker1" : name));
     }
     memcpy(target, resolved, sizeof resolved);
 }
@@ -194,7 +206,9 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
 
     for (size_t i = 0; i < schedule->count; i++) {
         struct schedule_event *event = &schedule->events[i];
-        resolve_aliases(plan, brokers, event->target);
+        resolve_aliases(plan, counts[MEMBER_NODE], brokers, event->target);
+        struct text target = text_of(event->target);
+        event->is_role = text_is(target, plan->leader_alias) || text_is(target, plan->follower_alias);
         if (plan->has_broker && brokers == 0 && part_plan_broker(event->target) > 0) {
             /* The lab must not kill or pause the broker in AMQP_URL, because other programs may use it. */
             return error_set(error, ERROR_CONFIG, "--%s: this works only on a private broker; unset AMQP_URL",

@@ -159,8 +159,12 @@ bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER
 /* Writes a name such as "node2" or "acceptor-1". */
 void part_plan_name(enum member_kind kind, unsigned number, char *out, size_t size);
 
-/* Replaces first_alias by "node1", and leader_other by leader_alias. Returns any other name unchanged. */
-const char *part_plan_resolve(const struct part_plan *plan, const char *name);
+/* In a part with a first_alias, the nodes also have the names of its Compose file: leader is node1, and
+ * follower1 is node2. Returns the number of that node, or 0 if none of the `nodes` has this alias. */
+unsigned part_plan_find_alias(const struct part_plan *plan, unsigned nodes, struct text name);
+
+/* Replaces such an alias by the node's name, and leader_other by leader_alias. */
+void part_plan_resolve(const struct part_plan *plan, unsigned nodes, char name[SCHEDULE_TARGET_MAX]);
 
 /* Resolves fixed aliases in the schedule, sorts it, and checks it against the members. */
 int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], unsigned brokers,

@@ -22,6 +22,18 @@ int run_program_folder(char *out, size_t size, struct error *error)
     return 0;
 }
 
+bool run_is_installed(void)
+{
+    char folder[PATH_MAX];
+
+    return run_program_folder(folder, sizeof folder, NULL) == 0 && strcmp(basename(folder), "bin") == 0;
+}
+
+const char *run_rabbitmq_installer(void)
+{
+    return run_is_installed() ? "sudo apt install rabbitmq-server" : "tools/setup run";
+}
+
 int run_find_program(const struct part_plan *plan, char *out, size_t size, struct error *error)
 {
     char folder[4000];

@@ -7,6 +7,12 @@
 /* The folder of this program, which also holds the programs of the parts. */
 int run_program_folder(char *out, size_t size, struct error *error);
 
+/* True if `make install` has put this program into its folder. */
+bool run_is_installed(void);
+
+/* The command that installs RabbitMQ. An installed lab has no tools/setup. */
+const char *run_rabbitmq_installer(void);
+
 /* The program of a part, "build/parte3". Fails if it is not built. */
 int run_find_program(const struct part_plan *plan, char *out, size_t size, struct error *error);
 

@@ -31,6 +31,37 @@ bool schedule_has(const struct schedule *schedule, enum schedule_action action)
     return found;
 }
 
+/* Counts the events before `index` that have this action, and the target of that event. */
+static size_t count_earlier(const struct schedule *schedule, size_t index, enum schedule_action action)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < index; i++) {
+        const struct schedule_event *event = &schedule->events[i];
+        count += event->action == action && strcmp(event->target, schedule->events[index].target) == 0;
+    }
+    return count;
+}
+
+size_t schedule_find_end(const struct schedule *schedule, size_t index)
+{
+    const struct schedule_event *event = &schedule->events[index];
+    enum schedule_action action = event->action;
+    bool begins = action == SCHEDULE_KILL || action == SCHEDULE_PAUSE || action == SCHEDULE_PARTITION;
+
+    for (size_t i = index + 1; begins && i < schedule->count; i++) {
+        const struct schedule_event *end = &schedule->events[i];
+        if (end->action != schedule_end_of(action) || strcmp(end->target, event->target) != 0) {
+            continue;
+        }
+        if (action != SCHEDULE_KILL ||
+            count_earlier(schedule, i, end->action) == count_earlier(schedule, index, action)) {
+            return i;
+        }
+    }
+    return schedule->count;
+}
+
 /* ---- reading ---- */
 
 /* Parses "1.5s" or "500ms". A bare number has the unit `unit_ms`; if that is 0, it is refused. A hyphen or a
@@ -313,10 +344,15 @@ static int check_state(const struct schedule *schedule, size_t index, struct err
 
     for (size_t i = 0; i < index; i++) {
         enum schedule_action action = schedule->events[i].action;
-        if (schedule_concern_same(&schedule->events[i], event)) {
+        bool hits_other_member = event->is_role && (action == SCHEDULE_KILL || action == SCHEDULE_RESTART);
+        if (schedule_concern_same(&schedule->events[i], event) && !hits_other_member) {
             dead = action == SCHEDULE_KILL || (dead && action != SCHEDULE_RESTART);
             held = action == SCHEDULE_PAUSE || action == SCHEDULE_PARTITION;
         }
+    }
+    if (event->is_role) { /* only a restart means a member that was killed in this role */
+        dead = event->action == SCHEDULE_RESTART && count_earlier(schedule, index, SCHEDULE_KILL) >
+                                                        count_earlier(schedule, index, SCHEDULE_RESTART);
     }
     if (is_possible(event->action, dead, held)) {
         return 0;

@@ -25,6 +25,7 @@ struct schedule_event {
     char target[SCHEDULE_TARGET_MAX]; /* a member, or one side of a partition: "a,b" */
     uint32_t at_ms;                   /* since the first command */
     bool open;                        /* a pause or partition without an end yet */
+    bool is_role; /* the target is a role such as leader, which another member takes over after a kill */
 };
 
 struct schedule {
@@ -64,6 +65,10 @@ bool schedule_is_named(const char *list, const char *name);
 
 /* Returns true if both events concern the same member, or both the network. */
 bool schedule_concern_same(const struct schedule_event *a, const struct schedule_event *b);
+
+/* Returns the index of the event that ends event `index`, or the number of events. The members that were
+ * killed in one role restart in the order of their kills. */
+size_t schedule_find_end(const struct schedule *schedule, size_t index);
 
 bool schedule_has(const struct schedule *schedule, enum schedule_action action);
 

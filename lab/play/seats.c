@@ -81,9 +81,12 @@ int seats_open(struct seats *seats, struct group *group, struct error *error)
 
 struct seat *seats_find(const struct seats *seats, const struct part_plan *plan, struct text name)
 {
-    const char *leader = part_is_paxos(plan) ? plan->leader_alias : plan->first_alias;
+    unsigned node = part_plan_find_alias(plan, (unsigned)seats->count, name);
 
-    if (leader != NULL && text_is_caseless(name, leader)) {
+    if (node > 0) {
+        return &seats->items[node - 1];
+    }
+    if (part_is_paxos(plan) && text_is_caseless(name, plan->leader_alias)) {
         return &seats->items[0];
     }
     for (size_t i = 0; i < seats->count; i++) {

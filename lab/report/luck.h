@@ -13,6 +13,9 @@ const char *luck_remark(const struct report *report, enum guarantee guarantee);
 /* The same, or "expected" for a violation of such a guarantee. */
 const char *luck_mark(const struct report *report, enum guarantee guarantee);
 
+/* True if the part would promise the guarantee with --wait. */
+bool luck_needs_wait(const struct report *report, enum guarantee guarantee);
+
 /* Prints a line that says why this violation is expected, if it is. */
 void luck_print_expected(const struct page *page, const struct report *report, enum guarantee guarantee);
 

@@ -26,6 +26,9 @@ enum style report_style_of(const struct report *report, enum guarantee guarantee
 /* Prints the keys that differ. Then prints all steps of a short run, or else where the orders diverge. */
 void report_print_tables(struct page *page);
 
+/* True if one table can show every step of the replicas. */
+bool report_is_short_run(const struct report *report);
+
 /* Prints at most one of these tables, which has the commands of the guarantee's counterexample. Pass
  * GUARANTEE_COUNT if there is none. A brief table has a few rows, even for a short run. */
 void report_print_best_table(struct page *page, enum guarantee guarantee, bool is_brief);

@@ -24,7 +24,8 @@ enum brevity {
 
 struct layout {
     enum brevity brevity;
-    bool has_brief_table;
+    enum guarantee chosen; /* the violation that the screen is about, or GUARANTEE_COUNT */
+    bool has_brief_table, has_story;
     struct text footer;
 };
 
@@ -88,7 +89,6 @@ static void print_counterexample(struct page *page, enum guarantee chosen, enum 
                          buffer_text(&judgement->verdicts[chosen].story));
     }
     fputc('\n', page->out);
-    luck_print_expected(page, page->report, chosen);
 }
 
 /* ---- verdicts that share a line ---- */
@@ -184,10 +184,24 @@ static void print_groups(struct page *page, enum brevity brevity)
 
 /* ---- the screen ---- */
 
+/* Says what the part does not promise. Below a ✗, advice on lucky guarantees would seem to be about that ✗.
+ */
+static void print_promises(const struct page *page, struct layout layout)
+{
+    if (layout.chosen != GUARANTEE_COUNT) {
+        if (layout.brevity < OMIT_SUMMARY) {
+            luck_print_expected(page, page->report, layout.chosen);
+        }
+    } else if (layout.brevity < BRIEF_NOTES) {
+        luck_print(page, page->report, "");
+    } else {
+        luck_print_briefly(page, page->report);
+    }
+}
+
 static void print_screen(struct page *page, struct layout layout)
 {
     enum brevity brevity = layout.brevity;
-    enum guarantee chosen = choose_counterexample(&page->report->judgement);
 
     report_print_outage(page);
     if (brevity < OMIT_SUMMARY) {
@@ -201,16 +215,14 @@ static void print_screen(struct page *page, struct layout layout)
         print_groups(page, brevity);
     }
     if (brevity < OMIT_TABLE) {
-        report_print_best_table(page, chosen, layout.has_brief_table);
+        report_print_best_table(page, layout.has_story ? layout.chosen : GUARANTEE_COUNT,
+                                layout.has_brief_table);
     }
     fputc('\n', page->out);
-    if (chosen != GUARANTEE_COUNT) {
-        print_counterexample(page, chosen, brevity);
-    } else if (brevity < BRIEF_NOTES) {
-        luck_print(page, page->report, "");
-    } else {
-        luck_print_briefly(page, page->report);
+    if (layout.has_story) {
+        print_counterexample(page, layout.chosen, brevity);
     }
+    print_promises(page, layout);
     fwrite(layout.footer.bytes, 1, layout.footer.length, page->out);
 }
 
@@ -240,8 +252,16 @@ static size_t count_rows(const struct page *page, struct layout layout)
 
 static struct layout choose_layout(const struct page *page, size_t rows, struct text footer)
 {
-    struct layout layout = {.brevity = OMIT_SUMMARY, .footer = footer};
+    enum guarantee chosen = choose_counterexample(&page->report->judgement);
+    struct layout layout = {.brevity = OMIT_SUMMARY,
+                            .chosen = chosen,
+                            .has_story = chosen != GUARANTEE_COUNT,
+                            .footer = footer};
 
+    /* The point of a race in Parte 3 is that the replicas agree, and not its stale read. */
+    if (layout.has_story && luck_needs_wait(page->report, chosen) && report_is_short_run(page->report)) {
+        layout.has_story = count_rows(page, layout) <= rows;
+    }
     /* The whole table of a short run is worth more than the summary and the log lines. */
     layout.has_brief_table = count_rows(page, layout) > rows;
     layout.brevity = SHOW_EVERYTHING;

@@ -342,10 +342,15 @@ void report_print_tables(struct page *page)
     }
 }
 
+bool report_is_short_run(const struct report *report)
+{
+    return is_short_run(report, COLUMN_ROWS_MAX - 1);
+}
+
 void report_print_best_table(struct page *page, enum guarantee guarantee, bool is_brief)
 {
     const struct verdict *verdicts = page->report->judgement.verdicts;
-    bool is_short = is_short_run(page->report, COLUMN_ROWS_MAX - 1);
+    bool is_short = report_is_short_run(page->report);
     bool is_race = guarantee != GUARANTEE_COUNT && verdicts[guarantee].is_race;
 
     if (!is_brief && is_short && print_steps(page, COLUMN_ROWS_MAX)) {

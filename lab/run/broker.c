@@ -8,6 +8,7 @@
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
+#include "lab/plan/run_programs.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -537,8 +538,9 @@ int broker_start(struct rabbitmq *broker, uv_loop_t *loop, const struct broker_o
             return ERROR_PROCESS;
         }
         return error_set(error, ERROR_PROCESS,
-                         "RabbitMQ is not installed: type tools/setup run in the repository root, or set "
-                         "AMQP_URL to a running broker");
+                         "RabbitMQ is not installed: type %s, or set "
+                         "AMQP_URL to a running broker",
+                         run_rabbitmq_installer());
     }
 
     broker->loop = loop;

@@ -212,6 +212,65 @@ static void an_acknowledged_write_that_a_server_drops_is_lost(void **state)
     made_end(&made);
 }
 
+static void the_reply_of_a_server_counts_for_a_client_without_a_log(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    begin(&made);
+    publish(&made, &hello);
+    accept_write(&made, "server1", &other);
+    reply(&made, "server1", &other);
+    reply(&made, "server1", &other); /* to a retry */
+    stop_all(&made);
+    made_expect_violated(&made, GUARANTEE_KEPT, "server1 answered OK");
+    assert_int_equal(made.judgement.verdicts[GUARANTEE_KEPT].count, 1);
+    made_end(&made);
+}
+
+/* The disks are older than the logs. Only server1 lacks `again`, and copies it. */
+static void begin_with_old_disks(struct made_logs *made)
+{
+    begin(made);
+    for (size_t i = 0; i < COUNT_OF(servers); i++) {
+        made_line(made, servers[i], "recover", ",\"seq\":%d", i == 0 ? 1 : 2);
+    }
+    made_deliver(made, "server1", &again);
+}
+
+static void servers_with_old_disks_are_compared_by_seq(void **state)
+{
+    (void)state;
+    const struct made_command later = {4, "client1", "geral", "later", 3};
+    struct made_logs made;
+
+    begin_with_old_disks(&made);
+    publish(&made, &later);
+    stop_all(&made);
+    made_expect(&made, GUARANTEE_EQUAL, OUTCOME_HOLDS);
+    made_expect(&made, GUARANTEE_KEPT, OUTCOME_HOLDS);
+    made_end(&made);
+
+    begin_with_old_disks(&made);
+    made_deliver(&made, "server2", &later);
+    stop_all(&made);
+    made_expect_violated(&made, GUARANTEE_EQUAL, "as number 3");
+    made_end(&made);
+}
+
+static void a_write_that_is_older_than_a_log_is_unknown(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    begin_with_old_disks(&made);
+    made_call(&made, "client1", &again, "ok", NULL);
+    stop_all(&made);
+    made_expect(&made, GUARANTEE_EQUAL, OUTCOME_UNKNOWN);
+    made_expect(&made, GUARANTEE_KEPT, OUTCOME_UNKNOWN);
+    made_end(&made);
+}
+
 /* A crash loses a change that was logged, but not yet on the disk. */
 static void a_crash_loses_an_unflushed_write(void **state)
 {
@@ -555,6 +614,9 @@ UNIT_MAIN(cmocka_unit_test(a_good_run_holds),
           cmocka_unit_test(the_processes_of_one_run_share_one_clock),
           cmocka_unit_test(an_acknowledged_write_that_no_server_logged_is_lost),
           cmocka_unit_test(an_acknowledged_write_that_a_server_drops_is_lost),
+          cmocka_unit_test(the_reply_of_a_server_counts_for_a_client_without_a_log),
+          cmocka_unit_test(servers_with_old_disks_are_compared_by_seq),
+          cmocka_unit_test(a_write_that_is_older_than_a_log_is_unknown),
           cmocka_unit_test(a_crash_loses_an_unflushed_write),
           cmocka_unit_test(a_server_that_is_down_in_the_end_may_lack_writes),
           cmocka_unit_test(a_log_that_ends_early_proves_no_loss),

@@ -52,9 +52,11 @@ int scene_find_card(const struct scene *scene, struct text name)
             return i;
         }
     }
-    bool is_alias = scene->plan != NULL && scene->plan->first_alias != NULL &&
-                    text_is_caseless(name, scene->plan->first_alias);
-    return is_alias ? 0 : SCENE_NO_CARD;
+    if (scene->plan == NULL) {
+        return SCENE_NO_CARD;
+    }
+    unsigned node = part_plan_find_alias(scene->plan, (unsigned)scene->card_count, name);
+    return node > 0 ? (int)node - 1 : SCENE_NO_CARD;
 }
 
 static void add_to_list(char list[SCENE_TEXT_MAX], const char *separator, struct text item)

@@ -10,6 +10,7 @@ from pathlib import Path
 from browser import shared_browser
 from logs import read_log
 from ordem import ROOT, lab, program, scratch_folder, wait_until
+from rabbitmq import shared_broker
 from tap import main
 from terminal import Terminal
 from test_lab_compare_cases import judge, log
@@ -21,10 +22,10 @@ KILL_PROPOSER = "paxos --proposers 1 --rate 5 --ops 3000 --timeout 1s --kill pro
 # ---- one screen ----
 
 
-def at_terminal(*arguments, language="C.UTF-8"):
+def at_terminal(*arguments, language="C.UTF-8", **environment):
     """The rows of the output at 80x24, including those that have scrolled away."""
     command = ["sh", "-c", '"$@"; echo PROMPT; read line', "sh", program("lab"), *arguments]
-    with Terminal(80, 24, *command, LANG=language) as terminal:
+    with Terminal(80, 24, *command, LANG=language, **environment) as terminal:
         wait_until(lambda: "PROMPT" in terminal.screen(), terminal.all)
         rows = terminal.tmux("capture-pane", "-p", "-S", "-").split("\n")
         return rows[: rows.index("PROMPT")]
@@ -60,6 +61,55 @@ def test_many_violations_and_warnings_fit_on_one_screen():
         for logs in folder, f"{ROOT}/tests/logs/still-running", f"{ROOT}/tests/logs/clients-only":
             for language in LANGUAGES:
                 expect_one_screen(at_terminal("compare", logs, language=language), logs, language)
+
+
+# ---- one story ----
+
+LETTERS = "abcdefghijklmnopqrstuvwxyz"
+
+
+def screen_of(orders, keys):
+    """Judges Parte 1 nodes that delivered these letters, each a SET with a sender of its own. A partition has
+    blocked the missing ones. `keys` maps the letters that share a key."""
+    sets = {
+        letter: {"message_uuid": letter, "command_type": "SET", "key": keys.get(letter, letter), "value": letter}
+        for letter in LETTERS
+    }
+    lines = [(node, "start", {"part": "parte1"}) for node in orders]
+    for letter, fields in sets.items():
+        lines += [(f"client-{letter}", "start", {"role": "client"}), (f"client-{letter}", "send", fields)]
+    for node, order in orders.items():
+        lines += [(node, "fault", sets[lost] | {"fault": "partition"}) for lost in LETTERS if lost not in order]
+        lines += [(node, "deliver", sets[letter]) for letter in order]
+    lines += [(node, "stop", {}) for node in orders]
+    with scratch_folder() as folder:
+        with open(f"{folder}/all.jsonl", "w") as file:
+            for second, (node, event, fields) in enumerate(lines):
+                time = f"2026-11-21T10:{second // 60:02}:{second % 60:02}Z"
+                print(json.dumps({"ts": time, "node": node, "event": event} | fields), file=file)
+        return "\n".join(at_terminal("compare", folder))
+
+
+def test_the_table_has_the_commands_and_the_nodes_of_the_story_in_the_order_of_their_names():
+    orders = dict.fromkeys(["node10", "node3", "node1", "node2", "node4"], LETTERS)
+    screen = screen_of(orders | {"node9": "bacdfe" + LETTERS[6:]}, dict.fromkeys("efj", "k"))
+    assert 'node10 delivered SET k="e" before SET k="f", node9' in screen, screen
+    assert re.search(r"place +node1 +node2 +node3 +node9 +node10", screen), screen
+    assert re.findall(r'^ +\d+  SET .="(.)"', screen, re.M) == ["e", "f"], screen
+
+
+def test_a_loss_is_explained_before_a_race_and_gets_no_advice_on_luck():
+    screen = screen_of({"node1": LETTERS, "node2": "bad" + LETTERS[4:]}, {"b": "a", "c": "z"})
+    assert "✗ delivery: node2 never delivered" in screen and "place" not in screen, screen
+    assert 'parte1 does not promise "delivery"' in screen and "run parte1" not in screen, screen
+
+
+def test_a_race_in_parte3_shows_its_order_and_expects_its_stale_read():
+    with scratch_folder() as folder:
+        rows = at_terminal("run", "parte3", "--race", "--ops", "3", "--out", folder, AMQP_URL=shared_broker().url)
+    screen = "\n".join(rows)
+    assert "✗ linearizable reads (expected without --wait" in screen, screen
+    assert len(rows) < 24 and "What each replica did" in screen, screen
 
 
 # ---- an outage ----
@@ -118,6 +168,20 @@ def test_a_rotated_log_says_that_its_beginning_is_gone():
                 status, out = compare_rotated(group, lines[answers[15] :] + more)
                 assert status == 2 and f"? {title}" in out and "LOG_LEVEL" not in out, out
                 assert "the beginning of the log is gone" in out and "docker compose down -v" in out, out
+
+
+def test_lines_that_a_pager_has_cut_prove_no_violation():
+    with scratch_folder() as folder:
+        lab("run", "parte1", "--writers", "1", "--ops", "12", "--reads", "0", "--out", folder)
+        lines = [line for path in Path(folder).glob("*.screen.txt") for line in path.read_text().splitlines()]
+    longest = max(len(line) for line in lines if " deliver " in line)
+    for width in range(40, longest):
+        for mark in ">", "":
+            cut = [line if len(line) <= width else line[: width - len(mark)] + mark for line in lines]
+            status, out, _ = lab("compare", "-", input="\n".join(cut + [""]).encode())
+            assert status == 2, (width, mark, out)
+            if mark and width == longest - 1:
+                assert "pager" in out, out
 
 
 def test_unusable_logs_get_advice():

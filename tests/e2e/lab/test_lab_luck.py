@@ -91,6 +91,15 @@ def test_the_suggested_command_breaks_each_marked_guarantee_and_no_promise():
             status, out, err = lab(*arguments, "--out", folder, AMQP_URL=shared_broker().url)
         assert status == 1 and verdicts(out, "✗ TITLE") == broken_in_readme(part), (arguments, out + err)
         assert "To break" not in out, out
+        assert verdicts(out, r"✗ TITLE.*\(expected.*\)$") == broken_in_readme(part), out
+
+
+def test_a_broken_promise_is_not_expected():
+    with scratch_folder() as folder:
+        path = Path(write_harmless_log(folder, "paxos", "paxos"))
+        path.write_text(path.read_text().replace('"ok", "value": "1"', '"ok", "value": null'))
+        out = lab("compare", str(path))[1]
+    assert "✗ linearizable reads" in out and "expected" not in out, out
 
 
 def test_a_staged_race_needs_no_workload_and_no_luck():

@@ -137,7 +137,7 @@ def test_the_nodes_of_parte2_disagree():
         assert screen.shows_lesson("parte2") and screen.verdicts["delivery"] == "✓", screen
         assert "large lab" not in screen.text and len(folder.events("fault")) <= FAULT_LINES_MAX, screen
         out = lab("compare", **folder.settings, **IN_IMAGE)[1]
-        assert re.search(r"large lab run parte2 .*\n.* builds a large image", out), out
+        assert "(not promised)" in out and "large lab" not in out, out
         check_against_stores(screen, [node.store() for node in nodes])
 
 

@@ -219,6 +219,7 @@ def test_two_nodes_with_one_name_are_reported_once():
             node.wait_for("deliver", 2)
         (warning,) = first.events("connect")
         assert "also uses the name node1" in warning["message"] and twin.events("connect") == []
+        assert "MULTICAST_PORT" in warning["message"], warning
 
 
 def test_exit_quit_and_the_end_of_input_stop_a_node():

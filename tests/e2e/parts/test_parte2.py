@@ -177,6 +177,7 @@ def test_two_nodes_cannot_have_one_name():
         first = store.start("node1")
         second = store.start("node1b", ready=False, NODE_ID="node1")
         second.wait_for("connect", where=message_has("another process already uses the name node1"))
+        second.wait_for("connect", where=message_has("separate the groups with QUEUE_SUFFIX"))
         assert first.set("x", 1)["status"] == "ok"
         assert not second.events("ready")
 
