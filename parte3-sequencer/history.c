@@ -28,6 +28,19 @@ struct message *history_find(const struct history *history, int64_t seq)
     return message != NULL && message->seq == seq ? message : NULL;
 }
 
+int64_t history_next(const struct history *history, int64_t seq)
+{
+    int64_t next = INT64_MAX;
+
+    for (size_t i = 0; i < history_length; i++) {
+        const struct message *message = history->last[i];
+        if (message != NULL && message->seq > seq && message->seq < next) {
+            next = message->seq;
+        }
+    }
+    return next;
+}
+
 struct message *history_find_unsafe(const struct history *history, const struct sequencer *sequencer,
                                     struct text message_uuid)
 {

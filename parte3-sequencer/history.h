@@ -22,6 +22,9 @@ void history_add(struct history *history, struct message *message, bool safe);
 /* Returns the command with that number, or NULL. The caller gets no reference. */
 struct message *history_find(const struct history *history, int64_t seq);
 
+/* Returns the lowest number above `seq` that the history has, or INT64_MAX. */
+int64_t history_next(const struct history *history, int64_t seq);
+
 /* Returns the numbered command with that UUID if it may have reached only the history queue, else NULL. */
 struct message *history_find_unsafe(const struct history *history, const struct sequencer *sequencer,
                                     struct text message_uuid);

@@ -162,6 +162,7 @@ static void on_consumer_state(struct amqp_link *link, const struct amqp_connecti
     if (state->connected && state->queue_made) {
         log_say(links->log, LOG_INFO, "connect", "the queue is new: it lacks earlier commands");
     }
+    links->is_name_taken = !state->connected && strstr(state->reason, links->name_conflict) != NULL;
     suggest_broker(links, state);
     announce_when_ready(links);
     links->on_state(links, state);
@@ -182,8 +183,14 @@ int links_open(struct links *links, const struct amqp_step *publisher, size_t pu
             return code;
         }
     }
-    return amqp_link_open(&links->consumer, links->loop, links->log, "consumer", &links->amqp, consumer,
+    const char *name = links->sends_under_lock ? "both" : "consumer"; /* the judge reads the direction */
+    return amqp_link_open(&links->consumer, links->loop, links->log, name, &links->amqp, consumer,
                           consumer_count, error);
+}
+
+struct amqp_link *links_sender(struct links *links)
+{
+    return links->sends_under_lock ? &links->consumer : &links->publisher;
 }
 
 /* ---- receiving from the group ---- */

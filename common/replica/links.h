@@ -38,7 +38,9 @@ struct links {
     struct discards discards;
     struct buffer encoded; /* the message being published */
 
-    bool not_ready_yet; /* delays on_ready until links_make_ready */
+    bool sends_under_lock; /* set before opening: the consumer, which holds `lock`, also publishes commands */
+    bool is_name_taken;    /* another process holds `lock` */
+    bool not_ready_yet;    /* delays on_ready until links_make_ready */
     bool ready, closing;
     bool has_suggested_broker;
 
@@ -60,6 +62,9 @@ int links_init(struct links *links, uv_loop_t *loop, struct log *log, const char
 /* Opens the links with these steps. Without publisher steps, only the consumer is opened. */
 int links_open(struct links *links, const struct amqp_step *publisher, size_t publisher_count,
                const struct amqp_step *consumer, size_t consumer_count, struct error *error);
+
+/* Returns the link that publishes commands. */
+struct amqp_link *links_sender(struct links *links);
 
 /* Clears `not_ready_yet`. */
 void links_make_ready(struct links *links);

@@ -66,9 +66,9 @@ static void begin_note(struct recovery *recovery, const char *type, int64_t epoc
     }
 }
 
-void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq)
+void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq, struct store_summary to_beat)
 {
-    begin_note(recovery, "ask", epoch, from_seq, recovery->store);
+    begin_note(recovery, "ask", epoch, from_seq, to_beat);
     buffer_add_string(&recovery->out, ",\"pieces\":true");
     (void)publish_note(recovery, &untracked, recovery->exchange, "");
 }
@@ -288,6 +288,9 @@ static int read_note(const struct recovery *recovery, struct text type, struct r
 static void pass_note(struct recovery *recovery, enum note_type type, struct recovery_note *note)
 {
     note->type = type;
+    if (type == NOTE_STATE && note->store.skipped == SUMMARY_UNKNOWN) {
+        note->store.skipped = 0; /* nodes before 1.9.0 send only complete stores */
+    }
     recovery->on_note(recovery, note);
 }
 

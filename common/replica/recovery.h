@@ -21,6 +21,7 @@
 #include "common/json/json.h"
 #include "common/net/amqp/amqp_link.h"
 #include "common/net/faults/faults.h"
+#include "common/replica/store_summary.h"
 
 /* ---- large states ---- */
 
@@ -59,20 +60,6 @@ struct text piece_cut(struct text snapshot, size_t at);
 
 /* ---- notes ---- */
 
-#define SUMMARY_UNKNOWN (-1)
-
-/* Distinguishes stores that have the same epoch and last number. Each field may be SUMMARY_UNKNOWN. */
-struct store_summary {
-    int64_t skipped; /* Parte 3: how many commands the store lacks */
-    int64_t digest;  /* a checksum: over the skipped gaps in Parte 3, and over the updates' ids in Parte 4 */
-};
-
-/* Adds a hash to a digest. The result has 48 bits, so that every JSON reader keeps it exact. */
-static inline int64_t summary_add(int64_t digest, uint64_t hash)
-{
-    return (int64_t)(((uint64_t)digest + hash) % (UINT64_C(1) << 48));
-}
-
 enum note_type {
     NOTE_ASK,
     NOTE_STATE,  /* a whole state, even if it came in pieces */
@@ -92,7 +79,7 @@ struct recovery_note {
     struct text address;  /* only from a leader; may be empty */
     struct text reply_to; /* the sender's queue for notes */
     bool takes_pieces;
-    struct store_summary store; /* the sender's */
+    struct store_summary store; /* the sender's; in an ask of Parte 3, what an incomplete store must beat */
 };
 
 struct recovery {
@@ -113,7 +100,7 @@ struct recovery {
 
 /* These send "ask", "has", "state", "leader" and "differs". A note may be lost; the node that needs it asks
  * again. */
-void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq);
+void recovery_ask(struct recovery *recovery, int64_t epoch, int64_t from_seq, struct store_summary to_beat);
 void recovery_report(struct recovery *recovery, const struct recovery_note *note, int64_t epoch, int64_t seq);
 void recovery_answer(struct recovery *recovery, const struct recovery_note *ask, int64_t epoch, int64_t seq,
                      struct text snapshot);

@@ -42,7 +42,8 @@ struct replica {
 int replica_main(struct replica *replica, int argc, char **argv);
 
 /* Opens a node's links. The node publishes to `target`, which may be NULL. With `listens`, the group's
- * commands arrive at on_message. */
+ * commands arrive at on_message. Without it the node is their only source, and publishes only while it holds
+ * its name. */
 int replica_join(struct replica *replica, const struct amqp_step *target, bool listens, struct error *error);
 
 /* Handles a retry. Returns true, and takes over the call, if the command is already applied or pending. */

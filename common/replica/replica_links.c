@@ -69,7 +69,10 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
     struct amqp_step publisher[1 + 2 * CONFIG_MEMBERS_MAX] = {0};
     size_t publisher_count = 0;
 
-    if (target != NULL) {
+    links->sends_under_lock = !listens;
+    if (links->sends_under_lock) {
+        steps[count++] = *target;
+    } else if (target != NULL) {
         publisher[publisher_count++] = *target;
     }
     if (links->group.control != NULL) {
@@ -131,7 +134,7 @@ void replica_send(struct replica *replica, struct message *message, const char *
         request->epoch = message->epoch;
     }
     int code =
-        amqp_link_publish(&replica->links.publisher, tracked ? &request->publish : &untracked, exchange,
+        amqp_link_publish(links_sender(&replica->links), tracked ? &request->publish : &untracked, exchange,
                           routing_key, (struct text){0}, buffer_text(&replica->links.encoded), &error);
     if (code != 0 && tracked) {
         request_fail(request, error.text);

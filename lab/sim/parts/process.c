@@ -165,7 +165,8 @@ static void take_line(struct log_watcher *watcher, enum log_level level, const c
     } else if (strcmp(event, "hold") == 0) {
         process->holds = true;
     } else if (strcmp(event, "recover") == 0 && level >= LOG_WARNING) {
-        sim.has_logged_loss |= contains(line, "skipping") || contains(line, "are lost");
+        sim.has_logged_loss |=
+            contains(line, "skipping") || contains(line, "store lacks") || contains(line, "are lost");
     } else if (strcmp(event, "recover") == 0) {
         process->asks = !contains(line, "installed");
         if (process->asks) {

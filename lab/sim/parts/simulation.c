@@ -22,7 +22,7 @@
 static struct scheduler {
     struct random random;
     unsigned steps;
-    bool has_faults, may_wait_long, deleted_queue, wiped_disk;
+    bool has_faults, may_wait_long, deleted_queue, wiped_disk, killed_sequencer;
     const struct sim_process *left_out; /* stays down or paused while the run heals; or NULL */
     size_t replayed;
 } scheduler;
@@ -108,6 +108,7 @@ static void kill_process(struct sim_process *process)
 {
     if (process->up) {
         log_lab("kill", process);
+        scheduler.killed_sequencer |= process->number >= SIM_NODES;
         process->up = false;
         clean_up(process);
     }
@@ -398,7 +399,7 @@ static const char *check_gap(void)
         ~(TRY_BIT(GUARANTEE_NO_DUPLICATES) | TRY_BIT(GUARANTEE_NO_CREATION) | TRY_BIT(GUARANTEE_TOTAL));
     wait_without_repairs(LONG_WAIT_MS);
     if (sim.processes[1].deliveries + 1 < sim.calls.submitted) {
-        return N_("a node does not deliver the commands after one that is lost for good (ACTION_RECOVER, "
+        return N_("a node stays blocked behind a permanently lost command (ACTION_RECOVER, "
                   "then order_give_up)");
     }
     return NULL;
@@ -520,6 +521,11 @@ static const char *check_limits(void)
     }
     if (!clients_see_equal_stores()) {
         return N_("the faults have stopped, but the stores still differ");
+    }
+    bool had_one_sequencer =
+        sim_has(HAS_SEQUENCER) && !scheduler.killed_sequencer && !sim.processes[SIM_NODES + 1].started;
+    if (sim.has_logged_loss && had_one_sequencer) {
+        return N_("a node skips commands, although the sequencer has never stopped");
     }
     bool may_lose = sim_has(HAS_SEQUENCER) || scheduler.wiped_disk;
     if (sim.has_logged_loss && !may_lose) {

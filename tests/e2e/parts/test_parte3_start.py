@@ -121,37 +121,53 @@ def test_a_gap_that_the_sequencer_cannot_fill_is_skipped_and_repaired_by_a_retur
         sequencer.restart()
         node = store.start("node1")
         node.set("x", "c")
-        node.wait_for("recover", where=message_has("from 1 on: skipping 2 of them"))
-        assert [event["seq"] for event in node.wait_for("deliver")] == [3]
+        node.wait_for("recover", where=message_has("lacks 1 of the commands"))
+        assert node.store() == {"x": "c", "z": "b"}
 
         relay.restore()
-        node.wait_for("recover", where=lambda event: "installed_seq" in event)
-        assert node.store() == {"x": "c", "y": "a", "z": "b"}
+        wait_until(lambda: node.store() == {"x": "c", "y": "a", "z": "b"}, "the peer's store")
 
 
-def long_nodes_that_all_restart_beyond_the_history_continue_and_agree():
+def overflow_the_history(node):
+    load = [f"127.0.0.1:{node.port()}", "/kv.KvService/Get", '{"key":"x"}', "4200", "100"]
+    subprocess.run([program("tests/tools/kv_load"), *load], capture_output=True, check=True, timeout=LIMIT)
+    node.get("x", wait=True)
+
+
+def test_no_write_is_lost_while_the_sequencer_or_a_node_runs():
     with Store("parte3", shared_broker()) as store:
-        store.start("sequencer", "sequencer", LOG_LEVEL="info")
+        sequencer = store.start("sequencer", "sequencer", LOG_LEVEL="info")
+        node = store.start("node1", LOG_LEVEL="info")
+        node.set("oldest", 1, wait=True)
+        overflow_the_history(node)
+        node.restart()
+        assert node.store() == {"oldest": 1}
+
+        sequencer.restart()
+        sequencer.wait_for("recover", where=message_has("copied the store of node1"))
+        node.set("newest", 1, wait=True)
+        node.restart()
+        assert node.store() == {"oldest": 1, "newest": 1}
+
+
+def long_after_a_restart_of_all_the_nodes_get_the_whole_history_and_agree():
+    with Store("parte3", shared_broker()) as store:
+        sequencer = store.start("sequencer", "sequencer", LOG_LEVEL="info")
         nodes = [store.start(name, LOG_LEVEL="info") for name in ("node1", "node2")]
         nodes[0].set("oldest", 1, wait=True)
-        load = [f"127.0.0.1:{nodes[0].port()}", "/kv.KvService/Set", '{"key":"x","value":1}', "4200", "100"]
-        subprocess.run(
-            [program("tests/tools/kv_load"), *load], capture_output=True, check=True, timeout=LIMIT
-        )
-        for node in nodes:
-            node.set(node.name, 1, wait=True)
-        for node in nodes:
-            node.stop()
+        overflow_the_history(nodes[0])
+        last = nodes[0].set("newest", 1, wait=True)["seq"]
+        for member in *nodes, sequencer:
+            member.stop()
 
-        for node in nodes:
-            node.restart()
+        for member in sequencer, *nodes:
+            member.restart()
         assert nodes[0].set("waiting", 1)["status"] == "ok"
-        wait_until(lambda: any("no process has the commands" in node.screen() for node in nodes), "the error")
-        expected = {"x": 1, "node1": 1, "node2": 1, "waiting": 1}
-        wait_until(lambda: all(node.store() == expected for node in nodes), "the replayed commands")
+        expected = {"newest": 1, "waiting": 1}
+        wait_until(lambda: all(node.store() == expected for node in nodes), "the sequencer's store")
 
         late = store.start("node3")
-        late.wait_for("recover", where=message_has("the installed store lacks"))
+        late.wait_for("recover", where=message_has(f"the installed store lacks {last - 4096} of"))
         assert late.store() == expected
 
 
@@ -178,6 +194,18 @@ def test_a_waiting_command_gets_the_next_number_after_the_history_is_lost():
         assert sequencer.wait_for("send", 4)[-1]["seq"] == 4
         node.resume()
         assert node.get("waiting", wait=True) == 1
+
+
+def test_a_node_gets_the_writes_from_before_and_after_the_loss_of_the_history():
+    with Store("parte3", shared_broker()) as store:
+        sequencer, node = store.start("sequencer", "sequencer"), store.start("node1")
+        node.set("before", 1, wait=True)
+        lose_the_history(store, sequencer)
+        sequencer.restart()
+        node.set("after", 1, wait=True)
+        sequencer.wait_for("recover", where=message_has("copied the store of node1"))
+        node.restart()
+        assert node.store() == {"before": 1, "after": 1}
 
 
 def test_the_sequencer_logs_that_it_has_reused_the_numbers_of_an_absent_node():

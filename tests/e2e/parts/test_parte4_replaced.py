@@ -2,6 +2,7 @@
 """Parte 4: the leader is down or replaced. The replicas agree in the end, and a node logs what is lost."""
 
 import concurrent.futures
+import contextlib
 import os
 import subprocess
 import sys
@@ -9,7 +10,7 @@ import sys
 from ordem import LIMIT, program
 from ports import reserved_port
 from rabbitmq import shared_broker
-from replica_group import Relay, Store, message_has
+from replica_group import RefusedByTransport, Relay, Store, message_has
 from tap import main
 
 
@@ -108,6 +109,58 @@ def test_of_another_groups_log_and_this_groups_store_the_newer_epoch_wins():
             else:
                 wait_for_loss(second, "numbers 1 to 3")
             assert sorted(store.wait_until_equal([second, follower])) == list(expected)
+
+
+def test_a_leader_that_was_replaced_under_its_own_name_refuses_writes():
+    with Store("parte4", shared_broker()) as store, Relay(store.broker) as relay:
+        old, follower = start_with_writes(store, "a", AMQP_URL=relay.url, AMQP_HEARTBEAT="2")
+        old.pause()
+        relay.cut()
+        new = store.start("namesake", "leader", NODE_ID="leader")
+        new.set("b", "new")
+        relay.restore()
+        old.resume()
+
+        with contextlib.suppress(RefusedByTransport):  # it waits until the old leader knows of the conflict
+            assert old.set("c", "old")["status"] == "error"
+        assert "has taken this leader's name" in old.set("d", "old")["message"]
+
+        store.wait_until_equal([new, follower])
+        new.stop()
+        old.wait_for("step_down")
+        assert follower.store() == {"a": "old", "b": "new"}
+
+
+def test_an_empty_store_of_a_newer_epoch_does_not_erase_the_log():
+    with Store("parte4", shared_broker()) as store:
+        leader, follower = start_with_writes(store, "a")
+        leader.stop()
+        follower.stop()
+        in_wrong_folder = store.start("leader2", "leader")
+        in_wrong_folder.restart()
+        follower.restart()
+        assert store.wait_until_equal([in_wrong_folder, follower]) == {}
+        in_wrong_folder.stop()
+
+        leader.restart()
+        assert store.wait_until_equal([leader, follower]) == {"a": "old"}
+        assert "leading without it" not in leader.screen()
+
+
+def test_a_leader_that_steps_down_for_an_empty_one_keeps_its_log():
+    with Store("parte4", shared_broker()) as store:
+        leader = store.start("leader", "leader")
+        leader.set("a", "old")
+        leader.pause()
+        in_wrong_folder = store.start("leader2", "leader")
+        in_wrong_folder.restart()
+        in_wrong_folder.restart()  # its epoch is higher than one that would break a tie
+        leader.resume()
+        leader.wait_for("recover", where=message_has("keeping this node's log"))
+
+        in_wrong_folder.stop()
+        leader.restart()
+        assert leader.store() == {"a": "old"}
 
 
 if __name__ == "__main__":

@@ -17,6 +17,8 @@ from tap import main
 
 PARTE2, PARTE3, PARTE4 = "parte2-multipub", "parte3-sequencer", "parte4-leader"
 
+ANOTHER_RAN = "is_contradicted || recovery->rule->next_seq - 1 > recovery->known_seq"
+
 # Each bug replaces one text in the part's sources by another. White space is ignored.
 BUGS = {
     PARTE2: {
@@ -30,21 +32,21 @@ BUGS = {
             "if (0)",
         ],
         "acknowledges before the number is safe": [
-            "process->known_seq = message->seq;",
-            "process->known_seq = message->seq; "
-            "amqp_link_ack(&process->replica.consumer, receipt.connection, receipt.tag);",
+            "event_send(&process->shell.log, message);",
+            "event_send(&process->shell.log, message); "
+            "amqp_link_ack(&process->links.consumer, receipt.connection, receipt.tag);",
         ],
-        "remembers the request of one node only": ["random_hash(note->node) % LAST_ASKS_MAX", "0"],
-        "takes no lock": [".name = process->lock", ".name = replica->lock"],
-        "numbers anew after a lost connection": ["if (another_sequencer_ran(process))", "if (1)"],
-        "ignores another sequencer's numbers": ["if (another_sequencer_ran(process))", "if (0)"],
+        "remembers the request of one node only": ["random_hash(node) % LAST_ASKS_MAX", "0"],
+        "takes no lock": [".name = process->lock", ".name = process->links.lock"],
+        "numbers anew after a lost connection": [ANOTHER_RAN, "true"],
+        "ignores another sequencer's numbers": [ANOTHER_RAN, "false"],
         "takes the history for confirmed": [
-            "history_add(&process->history, message, false);",
-            "history_add(&process->history, message, true);",
+            "history_add(&recovery->history, message, false);",
+            "history_add(&recovery->history, message, true);",
         ],
         "forgets commands that came before its queue": ["submit_early(node);", ""],
         "installs a state in the rule only": ["replica_install(&node->replica, note);", ""],
-        "gives up while the sequencer is down": ["!sequencer_is_down(node) && !fault", "!fault"],
+        "gives up while the sequencer is down": ["sequencer_is_down(node) || recovery", "recovery"],
     },
     PARTE4: {
         "records nothing": ["actions_add(out, ACTION_RECORD, update);", ""],
@@ -79,6 +81,7 @@ BUGS_AT_LIMITS = {
             "order_give_up(&node->order, &node->actions);",
         ],
         "shares only a complete store": ["if (own.skipped == SUMMARY_UNKNOWN)", "if (1)"],
+        "keeps no checkpoint": ["send_checkpoint(process, note);", ""],
         "numbers a waiting command from 1": ["learn_from_node(process, sender, seq);", ""],
     },
     PARTE4: {

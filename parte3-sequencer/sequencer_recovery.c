@@ -1,0 +1,121 @@
+/* The sequencer's decisions after a failure: which number comes next, when commands must wait, and what a
+ * node gets that asks for help. No I/O: sequencer_main.c carries them out. docs/recovery.md has the reasons.
+ */
+#include "sequencer_recovery.h"
+
+#include "common/base/random.h"
+
+#define RECONNECT_MS 6000 /* a node's longest pause between two attempts to connect */
+
+void sequencer_recovery_init(struct sequencer_recovery *recovery, struct sequencer *rule)
+{
+    *recovery = (struct sequencer_recovery){.rule = rule, .checkpoint.summary.digest = SUMMARY_UNKNOWN};
+}
+
+/* ---- without failures ---- */
+
+void sequencer_recovery_numbered(struct sequencer_recovery *recovery, int64_t seq)
+{
+    recovery->known_seq = seq;
+}
+
+void sequencer_recovery_confirmed(struct sequencer_recovery *recovery, struct message *message)
+{
+    history_add(&recovery->history, message, true);
+    checkpoint_advance(&recovery->checkpoint, &recovery->history);
+}
+
+/* ---- rebuilding the counter ---- */
+
+/* At every connect the sequencer reads the history queue before the first command.
+ *
+ * A crashing broker may lose a command from the history although nodes received it. So after a reconnect the
+ * sequencer trusts its own memory, unless the history shows that another sequencer has run. A command can get
+ * a second number only if the broker crashes and the sequencer is restarted or replaced at the same time. */
+
+bool sequencer_recovery_read(struct sequencer_recovery *recovery, struct message *message)
+{
+    const struct message *earlier = history_find(&recovery->history, message->seq);
+    bool is_unique = earlier == NULL || text_equal(earlier->message_uuid, message->message_uuid);
+
+    sequencer_remember(recovery->rule, message);
+    history_add(&recovery->history, message, false);
+    return is_unique;
+}
+
+bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_contradicted, uint64_t now_ms)
+{
+    bool another_sequencer_ran = is_contradicted || recovery->rule->next_seq - 1 > recovery->known_seq;
+
+    if (another_sequencer_ran) {
+        history_restore(&recovery->history, recovery->rule);
+        checkpoint_skip_to(&recovery->checkpoint, &recovery->history, recovery->history.last_seq);
+    }
+    recovery->known_seq = recovery->rule->next_seq - 1;
+    recovery->found_nothing = recovery->known_seq == 0 || recovery->awaits_nodes;
+    recovery->connected_at_ms = now_ms;
+    return another_sequencer_ran;
+}
+
+/* ---- a broker that has lost the history ---- */
+
+/* An empty history means a new group, or a broker that has lost its data. Only the nodes know which, and they
+ * would discard reused numbers. So their notes and their commands say how far they are. If one is ahead, the
+ * commands wait until the other nodes have had time to connect, because those may be further ahead. */
+
+bool sequencer_recovery_hear(struct sequencer_recovery *recovery, int64_t seq)
+{
+    if (!recovery->found_nothing || seq < recovery->rule->next_seq) {
+        return false;
+    }
+    recovery->known_seq = seq;
+    recovery->rule->next_seq = seq + 1;
+    recovery->awaits_nodes = true;
+    checkpoint_skip_to(&recovery->checkpoint, &recovery->history, seq);
+    return true;
+}
+
+bool sequencer_recovery_tick(struct sequencer_recovery *recovery, uint64_t now_ms)
+{
+    if (!recovery->awaits_nodes || now_ms < recovery->connected_at_ms + RECONNECT_MS) {
+        return false;
+    }
+    recovery->awaits_nodes = false;
+    return true;
+}
+
+/* ---- helping a node ---- */
+
+/* Records a request. Returns true if the node's previous request was for the same number. */
+static bool asks_again(struct sequencer_recovery *recovery, struct text node, int64_t from_seq)
+{
+    struct last_ask *last = &recovery->last_asks[random_hash(node) % LAST_ASKS_MAX];
+    bool again = last->seq == from_seq && text_is(node, last->name);
+
+    last->seq = again ? 0 : from_seq;
+    text_copy(last->name, sizeof last->name, node);
+    return again;
+}
+
+/* All commands wait while the sequencer answers. So it leaves a node's first request for a gap to the peers.
+ */
+enum sequencer_answer sequencer_recovery_answer(struct sequencer_recovery *recovery, struct text node,
+                                                int64_t from_seq, struct store_summary to_beat)
+{
+    const struct checkpoint *checkpoint = &recovery->checkpoint;
+
+    if (from_seq != REPAIR_SEQ && !asks_again(recovery, node, from_seq)) {
+        return ANSWER_NOTHING;
+    }
+    if (history_find(&recovery->history, from_seq) != NULL) {
+        return ANSWER_REPLAY;
+    }
+    bool is_useful = checkpoint->summary.skipped == 0 || summary_is_better(checkpoint->summary, to_beat);
+    return is_useful && checkpoint->seq >= from_seq ? ANSWER_CHECKPOINT : ANSWER_NOTHING;
+}
+
+void sequencer_recovery_free(struct sequencer_recovery *recovery)
+{
+    history_free(&recovery->history);
+    kv_store_free(&recovery->checkpoint.store);
+}

@@ -1,0 +1,63 @@
+/* What the sequencer decides after a failure; see sequencer_recovery.c. */
+#ifndef ORDEM_SEQUENCER_RECOVERY_H
+#define ORDEM_SEQUENCER_RECOVERY_H
+
+#include "checkpoint.h"
+#include "common/config.h"
+#include "history.h"
+
+#define LAST_ASKS_MAX 64 /* hash slots; a collision makes a node ask more often */
+
+/* A node's last recovery request. */
+struct last_ask {
+    char name[CONFIG_NODE_ID_MAX + 1];
+    int64_t seq;
+};
+
+struct sequencer_recovery {
+    struct sequencer *rule; /* not owned */
+    struct history history;
+    struct checkpoint checkpoint;
+    int64_t known_seq; /* the last number that this sequencer gave, or found when it connected */
+
+    bool found_nothing; /* the history was empty at the last connect */
+    bool awaits_nodes;  /* the history is lost, and more nodes may report their numbers: commands must wait */
+    uint64_t connected_at_ms;
+
+    struct last_ask last_asks[LAST_ASKS_MAX]; /* indexed by the hash of a node's name */
+};
+
+void sequencer_recovery_init(struct sequencer_recovery *recovery, struct sequencer *rule);
+
+/* The rule has given a command this number. */
+void sequencer_recovery_numbered(struct sequencer_recovery *recovery, int64_t seq);
+
+/* The broker has confirmed a numbered command. */
+void sequencer_recovery_confirmed(struct sequencer_recovery *recovery, struct message *message);
+
+/* The broker's history has this command. Returns false if another command has the same number. */
+bool sequencer_recovery_read(struct sequencer_recovery *recovery, struct message *message);
+
+/* The whole history was read. `is_contradicted`: history_contradicts an unconfirmed command. Returns true if
+ * another sequencer has run: the caller must then drop its unconfirmed commands. */
+bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_contradicted, uint64_t now_ms);
+
+/* A node has applied the commands up to `seq`. Returns true if that shows that the history is lost. */
+bool sequencer_recovery_hear(struct sequencer_recovery *recovery, int64_t seq);
+
+/* Called periodically while connected. Returns true when the commands that waited may get their numbers. */
+bool sequencer_recovery_tick(struct sequencer_recovery *recovery, uint64_t now_ms);
+
+enum sequencer_answer {
+    ANSWER_NOTHING,
+    ANSWER_REPLAY, /* the history, from the requested number on */
+    ANSWER_CHECKPOINT,
+};
+
+/* A node asks for the commands from `from_seq` on. An incomplete store must be better than `to_beat`. */
+enum sequencer_answer sequencer_recovery_answer(struct sequencer_recovery *recovery, struct text node,
+                                                int64_t from_seq, struct store_summary to_beat);
+
+void sequencer_recovery_free(struct sequencer_recovery *recovery);
+
+#endif
