@@ -4,10 +4,27 @@
 
 #include <stdlib.h>
 
+/* Takes over the caller's reference. */
+static void append(struct actions *actions, enum action_type type, struct message *message)
+{
+    *memory_add(actions->items, actions->count, actions->capacity) = (struct action){type, message};
+}
+
 void actions_add(struct actions *actions, enum action_type type, struct message *message)
 {
-    *memory_add(actions->items, actions->count, actions->capacity) =
-        (struct action){type, message != NULL ? message_ref(message) : NULL};
+    if (message == NULL) {
+        append(actions, type, NULL);
+    } else if (type == ACTION_SEND && message->route.receiver_id.bytes != NULL) {
+        append(actions, type, message_address(message, (struct text){0})); /* it came by unicast */
+    } else {
+        append(actions, type, message_ref(message));
+    }
+}
+
+void actions_send_to(struct actions *actions, struct message *message, struct text node)
+{
+    /* An absent name, such as the one after the last member, must not turn into a broadcast. */
+    append(actions, ACTION_SEND, message_address(message, node.bytes != NULL ? node : text_of("")));
 }
 
 void actions_clear(struct actions *actions)

@@ -32,6 +32,9 @@ struct actions {
 /* Appends an action with a new reference to `message`, which may be NULL. The caller keeps its own. */
 void actions_add(struct actions *actions, enum action_type type, struct message *message);
 
+/* Parts 1 and 2: appends an ACTION_SEND that reaches only `node`, which may be this node. */
+void actions_send_to(struct actions *actions, struct message *message, struct text node);
+
 /* Releases the messages and empties the list. */
 void actions_clear(struct actions *actions);
 

@@ -25,6 +25,11 @@ public class Ordem {
         protected void discard(Map<String, Object> message) { act("discard", message); }
         protected void recover() { actions.add(Map.of("action", "recover")); }
 
+        /** Parts 1 and 2: sends to one of the members. */
+        protected void send(Map<String, Object> message, Object to) {
+            actions.add(Map.of("action", "send", "message", message, "to", to));
+        }
+
         /** Parte 4. Its leader numbers a command by putting "seq" and "epoch" into it. */
         protected void record(Map<String, Object> message) { act("record", message); }
         protected void refuse(Map<String, Object> command) { act("refuse", command); }

@@ -19,9 +19,10 @@ import json
 import sys
 
 
-def send(message):
-    """Sends to all nodes; in Parte 3, to the sequencer."""
-    return {"action": "send", "message": message}
+def send(message, to=None):
+    """Sends to all nodes; in Parte 3, to the sequencer. In parts 1 and 2, `to` names a single receiver."""
+    action = {"action": "send", "message": message}
+    return action if to is None else dict(action, to=to)
 
 
 def deliver(message):

@@ -12,8 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define START_PATIENCE_MS 15000 /* until the first answer: a virtual machine may have to start */
-#define PATIENCE_MS       5000
+#define START_PATIENCE_MS 15000              /* until the first answer: a virtual machine may have to start */
 #define ANSWER_MAX        (16 * 1024 * 1024) /* bytes */
 #define QUOTED            120                /* bytes of a line that an error shows */
 
@@ -74,7 +73,7 @@ static const char *quote(char line[QUOTED + 1], struct text text)
     return line;
 }
 
-static _Noreturn void give_up(struct text event, struct text answer, const char *problem, int status)
+_Noreturn void rule_give_up(struct text event, struct text answer, const char *problem, int status)
 {
     char line[QUOTED + 1];
 
@@ -88,7 +87,7 @@ static _Noreturn void give_up(struct text event, struct text answer, const char 
 /* Reads the answer to one event. Returns NULL, or a sentence that says what went wrong. */
 static const char *read_line(struct rule_program *program, struct text *answer)
 {
-    int64_t patience_ms = program->has_answered ? PATIENCE_MS : START_PATIENCE_MS;
+    int64_t patience_ms = program->has_answered ? RULE_PATIENCE_MS : START_PATIENCE_MS;
     static struct error error;
 
     if (config_int(RULE_PATIENCE_VARIABLE, 1, INT32_MAX, patience_ms, &patience_ms, &error) != 0) {
@@ -122,7 +121,7 @@ struct text rule_program_ask(struct text node, struct text event)
     buffer_add_text(&program->dialogue.questions, event);
     const char *problem = read_line(program, &answer);
     if (problem != NULL) {
-        give_up(event, answer, problem, program->late ? RULE_PROGRAM_LATE : EXIT_FAILURE);
+        rule_give_up(event, answer, problem, program->late ? RULE_PROGRAM_LATE : EXIT_FAILURE);
     }
     return answer;
 }
@@ -134,17 +133,30 @@ static const char *const action_names[] = {
     [ACTION_DISCARD] = "discard", [ACTION_RECORD] = "record",      [ACTION_REFUSE] = "refuse",
     [ACTION_RECOVER] = "recover", [ACTION_STEP_DOWN] = "step_down"};
 
+void rule_add_message(struct buffer *out, const struct message *message)
+{
+    struct message content = *message;
+
+    content.route = (struct message_route){0};
+    buffer_add_string(out, ",\"message\":");
+    message_encode(&content, out);
+}
+
 void rule_answer_add(struct buffer *out, const struct action *action)
 {
     json_add_string(out, "{\"action\":", text_of(action_names[action->type]));
     if (action->message != NULL) {
-        buffer_add_string(out, ",\"message\":");
-        message_encode(action->message, out);
+        rule_add_message(out, action->message);
+    }
+    if (action->type == ACTION_SEND && action->message != NULL &&
+        action->message->route.receiver_id.bytes != NULL) {
+        json_add_string(out, ",\"to\":", action->message->route.receiver_id);
     }
     buffer_add_char(out, '}');
 }
 
-static int add_action(struct text name, struct text message, struct actions *out, struct error *error)
+static int add_action(struct text name, struct text message, struct text to, struct actions *out,
+                      struct error *error)
 {
     size_t type = 0;
 
@@ -168,7 +180,11 @@ static int add_action(struct text name, struct text message, struct actions *out
     if (decoded == NULL) {
         return error->code;
     }
-    actions_add(out, (enum action_type)type, decoded);
+    if (type == ACTION_SEND && to.bytes != NULL) {
+        actions_send_to(out, decoded, to);
+    } else {
+        actions_add(out, (enum action_type)type, decoded);
+    }
     message_unref(decoded);
     return 0;
 }
@@ -198,6 +214,7 @@ static int read_action(struct text item, struct actions *out, void (*set_state)(
     struct text value;
     struct text action = {0};
     struct text message = {0};
+    struct text to = {0};
 
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
@@ -205,6 +222,8 @@ static int read_action(struct text item, struct actions *out, void (*set_state)(
             action = (struct text){value.bytes + 1, value.length - 2};
         } else if (text_is(name, "message") && value.bytes[0] == '{') {
             message = value;
+        } else if (text_is(name, "to") && !text_is(value, "null")) {
+            to = text_skip(&value, "\"") ? text_take(&value, '"') : value; /* a name has no escapes */
         }
     }
     if (!json_scan_end(&scan) || action.bytes == NULL) {
@@ -214,7 +233,7 @@ static int read_action(struct text item, struct actions *out, void (*set_state)(
         read_state(item, set_state);
         return 0;
     }
-    return add_action(action, message, out, error);
+    return add_action(action, message, to, out, error);
 }
 
 static int read_answer(struct text line, struct actions *out, void (*set_state)(struct text, int64_t),
@@ -246,6 +265,6 @@ void rule_answer_take(struct text event, struct text answer, struct actions *out
     struct error error;
 
     if (read_answer(answer, out, set_state, &error) != 0) {
-        give_up(event, answer, error.words, EXIT_FAILURE);
+        rule_give_up(event, answer, error.words, EXIT_FAILURE);
     }
 }

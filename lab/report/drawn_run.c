@@ -80,16 +80,24 @@ static void trace_event(struct drawn_run *run, uint32_t number, uint32_t *arriva
 
 /* ---- the messages that a student's rule adds ---- */
 
-static bool is_relay(const struct history *history, const struct event *line)
+/* True if a node passes on the command of another, or sends its own with a new receiver or stamp. */
+static bool is_added_send(const struct history *history, const struct event *line)
 {
-    return line->kind == EVENT_SEND && history->processes[line->process].role == ROLE_REPLICA &&
-           history->commands[line->command].sender_process != line->process;
+    if (line->kind != EVENT_SEND || history->processes[line->process].role != ROLE_REPLICA) {
+        return false;
+    }
+    const struct command_record *command = &history->commands[line->command];
+    if (command->sender_process != line->process || command->send_event == HISTORY_NONE) {
+        return true;
+    }
+    const struct event *first = &history->events[command->send_event];
+    return line->message.stamp != first->message.stamp || line->message.receiver != first->message.receiver;
 }
 
 static bool has_added_messages(const struct history *history)
 {
     for (size_t i = 0; i < history->event_count; i++) {
-        if (event_is_of_rule(&history->events[i]) || is_relay(history, &history->events[i])) {
+        if (event_is_of_rule(&history->events[i]) || is_added_send(history, &history->events[i])) {
             return true;
         }
     }
@@ -112,6 +120,7 @@ static void trace_added_messages(struct drawn_run *run)
 {
     const struct history *history = run->history;
     uint32_t *causes = rule_find_causes(history, run->order);
+    struct names arrived = {0}; /* pairs of a send and a process that it has reached */
 
     for (size_t rank = 0; rank < history->event_count; rank++) {
         uint32_t number = run->order[rank];
@@ -124,11 +133,15 @@ static void trace_added_messages(struct drawn_run *run)
             drawn->cause = causes[number];
             drawn->batch = inherit_batch(run, drawn->cause);
             drawn->lost = line->kind == EVENT_RULE_LOSS;
-        } else if (line->kind == EVENT_RECEIVE && is_relay(history, &history->events[causes[number]])) {
+        } else if (line->kind == EVENT_RECEIVE) {
+            const uint32_t way[] = {causes[number], line->process};
+            const struct text name = {(const char *)way, sizeof way};
             drawn->cause = causes[number];
-            drawn->repeated = false;
+            drawn->repeated = names_find(&arrived, name) != NAMES_NONE;
+            names_number(&arrived, name);
         }
     }
+    names_free(&arrived);
     free(causes);
 }
 

@@ -6,7 +6,7 @@
 
 /* ---- the send of each receipt ---- */
 
-/* Only its content identifies a message, and a rule may send or relay the same content several times. A
+/* Only its content and its route identify a message, and a rule may send the same content several times. A
  * node's first receipt of that content then belongs to the first send, its second to the second, and
  * so on. */
 struct sends {
@@ -18,7 +18,8 @@ struct sends {
 static uint32_t content_of(struct sends *sends, const struct event *line)
 {
     uint32_t sender = line->command == HISTORY_NONE ? line->message.sender : NAMES_NONE;
-    const int64_t fields[] = {line->command, sender, line->message.stamp, line->seq};
+    const int64_t fields[] = {line->command,           sender,   line->message.stamp, line->message.receiver,
+                              line->message.forwarder, line->seq};
 
     return names_number(&sends->contents, (struct text){(const char *)fields, sizeof fields});
 }

@@ -48,6 +48,7 @@ struct traffic_event {
     bool is_going;  /* `node` sends the message to `peer`; otherwise it receives it */
     bool is_answer; /* to a call of Paxos */
     bool is_between_rules;
+    uint64_t copy;              /* tells the sends of one command apart: a hash of the stamp and the route */
     int held_as;                /* its number in NET_NEXT, or 0 */
     struct log_message message; /* for a cut or a margin, only the text */
 };
@@ -207,6 +208,17 @@ static void disguise_as_command(cJSON *line)
     cJSON_free(stamp);
 }
 
+static uint64_t identify_copy(const cJSON *line)
+{
+    char *stamp = cJSON_PrintUnformatted(logged_member(line, "stamp"));
+    const char *route =
+        STRING_OF("%s %s", logged_string(line, "forwarder_id"), logged_string(line, "receiver_id"));
+    uint64_t copy = random_mix(random_hash(text_of(stamp)), random_hash(text_of(route)));
+
+    cJSON_free(stamp);
+    return copy;
+}
+
 static void read_line(struct traffic *traffic, cJSON *line)
 {
     struct traffic_event event = {.is_between_rules = logged_is(line, "command_type", "RULE")};
@@ -224,6 +236,7 @@ static void read_line(struct traffic *traffic, cJSON *line)
         return;
     }
     event.message = log_message_of_line(line);
+    event.copy = identify_copy(line);
     event.is_going = logged_is(line, "direction", "going");
     event.is_answer = logged_is(line, "direction", "coming");
     event.held_as = logged_number(line, "number");
@@ -283,7 +296,7 @@ static bool is_down(const struct traffic *traffic, size_t at, const char *node)
 static bool is_send_of(const struct traffic_event *send, const struct traffic_event *event)
 {
     return is_command(event) && send->type == TRAFFIC_SEND && same(send->message.uuid, event->message.uuid) &&
-           send->message.number == event->message.number;
+           send->message.number == event->message.number && send->copy == event->copy;
 }
 
 /* The event at which the message of event `at` left. That is `at` itself if the logs do not show it. */
@@ -403,8 +416,9 @@ static struct flight *find_flight(struct flights *flights, const struct traffic_
 {
     for (size_t i = flights->count; i-- > 0;) {
         struct flight *flight = &flights->items[i];
-        bool is_same_command =
-            is_command(event) && !flight->is_held && same(flight->line->message.uuid, event->message.uuid);
+        bool is_same_command = is_command(event) && !flight->is_held &&
+                               same(flight->line->message.uuid, event->message.uuid) &&
+                               flight->line->copy == event->copy;
         bool has_number = flight->line->held_as == event->held_as;
         bool is_same_message = event->held_as > 0 ? has_number : is_same_command;
         if (flight->end == NONE && same(flight->line->node, event->node) && is_same_message) {

@@ -98,7 +98,8 @@ static void on_crash(int number)
 
 __attribute__((constructor)) static void catch_crashes(void)
 {
-    static const int signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGVTALRM, SIGPROF};
+    static const int signals[] = {SIGSEGV, SIGBUS,    SIGFPE,  SIGILL, SIGTRAP,
+                                  SIGABRT, SIGVTALRM, SIGPROF, SIGALRM};
     const struct sigaction action = {.sa_handler = on_crash, .sa_flags = SA_ONSTACK | SA_RESETHAND};
     void *frame;
 

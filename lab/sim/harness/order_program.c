@@ -6,6 +6,8 @@
 #include "lab/base/rule_program.h"
 #include "lab/plan/abilities.h"
 
+#include <stdlib.h>
+
 static struct buffer fields; /* of the next event, as JSON members */
 static struct order *mirror; /* the node's copy of the rule's state */
 static bool installed;       /* the rule's answer to "install" */
@@ -48,6 +50,14 @@ static bool ask(struct order *order, const char *name, struct actions *out)
     struct text answer = rule_program_ask(order->options.node_id, buffer_text(&event));
     rule_answer_take(buffer_text(&event), answer, out != NULL ? out : &ignored, set_state);
     actions_free(&ignored);
+    for (size_t i = 0; out != NULL && i < out->count; i++) {
+        struct error error;
+        if (out->items[i].type == ACTION_SEND &&
+            message_check_receiver(out->items[i].message, order->options.members, order->options.member_count,
+                                   &error) != 0) {
+            rule_give_up(buffer_text(&event), answer, error.words, EXIT_FAILURE);
+        }
+    }
     return installed;
 }
 
@@ -68,15 +78,13 @@ void order_init(struct order *order, const struct order_options *options)
 
 void order_submit(struct order *order, struct message *command, struct actions *out)
 {
-    buffer_add_string(&fields, ",\"message\":");
-    message_encode(command, &fields);
+    rule_add_message(&fields, command);
     ask(order, "submit", out);
 }
 
 void order_receive(struct order *order, struct message *message, struct actions *out)
 {
-    buffer_add_string(&fields, ",\"message\":");
-    message_encode(message, &fields);
+    rule_add_message(&fields, message);
     ask(order, "receive", out);
 }
 

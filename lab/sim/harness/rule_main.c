@@ -137,6 +137,7 @@ int main(void)
     char *line = NULL;
     size_t size = 0;
     ssize_t length;
+    unsigned alarm_s = (unsigned)strtoul(config_text(RULE_ALARM_VARIABLE, "0"), NULL, 10);
     FILE *out = fdopen(dup(STDOUT_FILENO), "w"); /* the rule's own output goes to standard error */
 
     dup2(STDERR_FILENO, STDOUT_FILENO);
@@ -152,7 +153,9 @@ int main(void)
         }
         /* SIGPROF ends an endless loop. It counts processor time, so a busy machine does not cause it. */
         setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = EVENT_SECONDS}, NULL);
+        alarm(alarm_s);
         bool installed = pass_event(name->text, &event, &actions);
+        alarm(0);
         answer(out, &actions, installed);
         actions_clear(&actions);
     }

@@ -103,11 +103,21 @@ static char value_of(unsigned command)
     return (char)('a' + label_of(command) % 26);
 }
 
-/* All commands set x. Where only the final stores are compared, each sets a key of its own: x1, x2, …. */
-static void begin_call(unsigned number)
+/* The item of a STEP_SUBMIT chooses the key. */
+static const char keys[] = {'x', 'y'};
+
+/* With one key, a rule that drops older writes would seem to keep total order. Where commands have numbers,
+ * the gap shows that. Exercises keep their runs, on which grades depend. */
+static bool has_two_keys(void)
+{
+    return !sim_has(HAS_NUMBERS) && !sim.is_exercise && sim.trial->run.seed % 2 == 1;
+}
+
+/* Where only the final stores are compared, each command sets a key of its own: x1, x2, …. */
+static void begin_call(unsigned number, char letter)
 {
     struct grpc_call *call = &clients.calls[number];
-    char key[16] = "x";
+    char key[16] = {letter};
 
     if (sim.trial->run.faults >= TRY_TWO_LEADERS) {
         snprintf(key, sizeof key, "x%u", number + 1);
@@ -203,6 +213,9 @@ void clients_offer(const struct sim_process *process)
     }
     if (has_commands && strcmp(process->role, "follower") != 0) {
         sim_offer(1 + sim.trial->run.seed % 3, STEP_SUBMIT, process, 0);
+        if (has_two_keys()) {
+            sim_offer(1, STEP_SUBMIT, process, 1);
+        }
     }
     for (unsigned i = 0; clients.failed > 0 && i < sim.calls.submitted; i++) {
         const struct grpc_call *call = &clients.calls[i];
@@ -224,15 +237,16 @@ void clients_take_step(void *argument)
         call_set(&clients.calls[step->item]);
         return;
     }
+    char key = keys[step->item];
     if (sim.trial->run.faults < TRY_TWO_LEADERS) {
-        sim_log(sim.current->name, "request", "\"key\":\"x\",\"value\":\"%c\"", value);
+        sim_log(sim.current->name, "request", "\"key\":\"%c\",\"value\":\"%c\"", key, value);
     }
     unsigned number = sim.calls.submitted++;
     if (prompt == NULL) {
-        begin_call(number);
+        begin_call(number, key);
     } else {
         char line[sizeof "SET x a"];
-        snprintf(line, sizeof line, "SET x %c", value);
+        snprintf(line, sizeof line, "SET %c %c", key, value);
         sim.changed_ms = sim.now_ms;
         prompt->on_line(prompt, text_of(line));
     }

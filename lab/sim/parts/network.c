@@ -441,6 +441,7 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
     struct sim_queue *queue = find_queue(sim.current->name);
 
     queue->exchange = "group";
+    queue->exists = true;
     network.inboxes[sim.current->number][0] = queue;
     sim.current->open.multicast = multicast;
     return 0;
@@ -451,6 +452,13 @@ int multicast_send(struct multicast *multicast, struct text bytes, struct error 
     struct packet *packet = sim_allocate(sizeof *packet);
 
     *packet = (struct packet){.body = copy_text(bytes), .exchange = "group", .sender = sim.current->number};
+    /* The other nodes would drop a datagram for one node, so their copies need no steps. */
+    struct message *message = message_decode(bytes, MESSAGE_DATAGRAM_MAX, NULL);
+    if (message != NULL && message->route.receiver_id.bytes != NULL) {
+        packet->exchange = "";
+        packet->routing_key = copy_text(message->route.receiver_id).bytes;
+    }
+    message_unref(message);
     route(packet, false);
     return 0;
 }

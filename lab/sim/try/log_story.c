@@ -1,5 +1,6 @@
 #include "lab/sim/try/log_story.h"
 
+#include "common/base/random.h"
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
@@ -12,6 +13,9 @@
 /* The fields of a log line; "" where it has none. */
 struct story_line {
     char node[16], event[24], sender[16], key[16], value[16], seq[16], stamp[48], from[16];
+    char receiver[16];
+    uint64_t content;   /* a hash of the whole message */
+    bool is_repeat;     /* the broker has delivered this message to this node before */
     bool between_rules; /* a message that carries no command of a client */
     int64_t wall_us;
     char sentence[160]; /* without its subject, the node */
@@ -53,8 +57,10 @@ static const char *find_verb(const struct story_line *line)
         {"queue_deleted", N_("loses its queue")},
     };
 
+    const char *event = line->is_repeat ? "duplicate" : line->event;
+
     for (size_t i = 0; i < COUNT_OF(verbs); i++) {
-        if (strcmp(line->event, verbs[i].event) == 0) {
+        if (strcmp(event, verbs[i].event) == 0) {
             return _(verbs[i].verb);
         }
     }
@@ -73,6 +79,9 @@ static void add_message(const struct story_line *line, struct buffer *out)
     }
     if (line->value[0] == '\0' && line->sender[0] != '\0' && strcmp(line->sender, line->node) != 0) {
         buffer_add_format(out, _(" from %s"), line->sender);
+    }
+    if (is_event(line, "send") && line->receiver[0] != '\0') {
+        buffer_add_format(out, _(" to %s"), line->receiver);
     }
     if (line->seq[0] != '\0') {
         buffer_add_format(out, _(", number %s"), line->seq);
@@ -110,6 +119,19 @@ static void copy_field(const struct json_object *object, const char *name, char 
 
 #define COPY_FIELD(object, name, array) copy_field(object, name, array, sizeof(array))
 
+static uint64_t hash_message(const struct json_object *object)
+{
+    static const char *const names[] = {"message_uuid", "sender_id",   "stamp",
+                                        "seq",          "receiver_id", "forwarder_id"};
+    uint64_t hash = 0;
+
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        const struct json_member *member = json_object_value(object, names[i]);
+        hash = random_mix(hash, member != NULL ? random_hash(member->text) : 0);
+    }
+    return hash;
+}
+
 static struct story_line read_line(struct text text)
 {
     struct json_object object = {0};
@@ -132,6 +154,8 @@ static struct story_line read_line(struct text text)
     COPY_FIELD(&object, "seq", line.seq);
     COPY_FIELD(&object, "stamp", line.stamp);
     COPY_FIELD(&object, "from", line.from);
+    COPY_FIELD(&object, "receiver_id", line.receiver);
+    line.content = hash_message(&object);
     if (is_event(&line, "disconnect")) {
         COPY_FIELD(&object, "reason", line.event);
     } else if (is_event(&line, "complete")) {
@@ -164,6 +188,7 @@ struct story {
     struct story_line *lines;
     size_t count, capacity;
     bool has_rule_messages; /* then any node can keep another from delivering */
+    bool has_lost_connection;
 };
 
 static bool asks_for_commands(const struct story_line *line)
@@ -185,6 +210,25 @@ static bool repeats_request(const struct story *story, const struct story_line *
     return false;
 }
 
+/* True if the node has already received this message as often as it was sent. A numbered message does not
+ * count: the rules of parts 3 and 4 log its repeats as discarded. */
+static bool is_brokers_repeat(const struct story *story, const struct story_line *line)
+{
+    unsigned sends = 0;
+    unsigned receipts = 0;
+
+    if (!story->has_lost_connection || !is_event(line, "receive") || line->seq[0] != '\0') {
+        return false;
+    }
+    for (const struct story_line *earlier = story->lines; earlier < story->lines + story->count; earlier++) {
+        if (earlier->content == line->content) {
+            sends += is_event(earlier, "send");
+            receipts += is_event(earlier, "receive") && strcmp(earlier->node, line->node) == 0;
+        }
+    }
+    return sends > 0 && receipts >= sends;
+}
+
 /* Leaves out the start of the processes, the line after "duplicate", and repeated requests. */
 static struct story read_story(struct text log)
 {
@@ -195,10 +239,15 @@ static struct story read_story(struct text log)
         struct story_line line = read_line(text_take(&log, '\n'));
         bool is_start = story.count == 0 && is_event(&line, "recover elect");
         bool is_repetition = follows_duplicate || repeats_request(&story, &line);
+        if (is_brokers_repeat(&story, &line)) {
+            line.is_repeat = true;
+            describe(&line);
+        }
         if (line.sentence[0] != '\0' && !is_start && !is_repetition) {
             *memory_add(story.lines, story.count, story.capacity) = line;
         }
         story.has_rule_messages |= line.between_rules;
+        story.has_lost_connection |= is_event(&line, "connection_lost");
         follows_duplicate = is_event(&line, "duplicate");
     }
     return story;
@@ -244,9 +293,10 @@ static enum line_rank rank_line(const struct story *story, size_t at, const stru
     bool involved = is_involved(verdict, line->node);
     bool has_effect = at + 1 < story->count && strcmp(line[1].node, line->node) == 0 &&
                       is_event(&line[1], "send deliver hold discard");
+    bool is_discarded = has_effect && is_event(&line[1], "discard");
     bool causes_delivery = has_effect && is_event(line, "receive") && is_event(&line[1], "deliver");
 
-    if (line->marked) {
+    if (line->marked || (line->is_repeat && !is_discarded)) {
         return RANK_ESSENTIAL;
     }
     if (is_event(line, "request") || asks_for_commands(line)) {
@@ -308,10 +358,11 @@ void log_story_print(struct text log, const struct history *history, const struc
     struct story story = read_story(log);
     size_t left = verdict != NULL ? shorten(&story, history, verdict, most) : story.count;
     size_t excess = left > most ? left - most + 1 : 0;
+    bool shows_repeat = false;
 
     for (size_t i = 0; i < story.count; i++) {
         const struct story_line *line = &story.lines[i];
-        if (!line->hidden && !line->marked && excess > 0) {
+        if (!line->hidden && !line->marked && (!line->is_repeat || shows_repeat) && excess > 0) {
             excess--;
             if (excess == 0) {
                 fputs("      …\n", page->out);
@@ -320,7 +371,11 @@ void log_story_print(struct text log, const struct history *history, const struc
             fprintf(page->out, "    %s %-10s ", line->marked ? "→" : " ", line->node);
             page_print(page, line->marked ? STYLE_BAD : STYLE_PLAIN, line->sentence);
             fputc('\n', page->out);
+            shows_repeat |= line->is_repeat;
         }
+    }
+    if (shows_repeat) {
+        fputs(_("  A lost connection can repeat a message. The rule must ignore the copy.\n"), page->out);
     }
     free(story.lines);
 }

@@ -1,6 +1,7 @@
 #include "lab/sim/try/rule_copy.h"
 
 #include "common/system/directory.h"
+#include "lab/base/encoding.h"
 #include "lab/sim/try/try.h"
 
 #include <stdlib.h>
@@ -46,4 +47,14 @@ void rule_copy_make(const struct task *task, const char *replaced, const char *p
     if (directory_remove(copy, NULL) == 0 && copy_rules(task, replaced, path, copy)) {
         setenv(TRY_COPY_VARIABLE, copy, 1);
     }
+}
+
+bool rule_copy_as_utf8(const char *path, const char *folder)
+{
+    char *text = utf8_from_file(path);
+    bool copied =
+        text != NULL && file_replace(PATH_OF("%s/%s", folder, basename(path)), text_of(text), 0666) == 0;
+
+    free(text);
+    return copied;
 }

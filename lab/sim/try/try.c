@@ -164,6 +164,17 @@ static unsigned promises_of(const struct try_task *task)
     return promises;
 }
 
+/* Returns a TRY_BIT for each guarantee in a list of names. */
+static unsigned guarantees_in(struct text names)
+{
+    unsigned guarantees = 0;
+
+    while (names.length > 0) {
+        guarantees |= TRY_BIT(guarantee_find(text_trim(text_take(&names, ','))));
+    }
+    return guarantees;
+}
+
 int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), int argc, char **argv)
 {
     static struct search state; /* too large for the stack */
@@ -171,6 +182,7 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
     const char *runs = config_text(TRY_RUNS_VARIABLE, NULL);
     const char *form = argc > ARGUMENT_FORM ? argv[ARGUMENT_FORM] : "";
     bool is_graded = argc > ARGUMENT_SEED; /* only lab grade passes a seed */
+    const char *expected = is_graded ? NULL : getenv(TRY_EXPECT_VARIABLE);
 
     words_open();
     search->warnings = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
@@ -178,7 +190,7 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
     search->simulate = simulate;
     search->rule = argc > ARGUMENT_RULE ? argv[ARGUMENT_RULE] : task->own_rule;
     search->page = page_on(stdout, isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL);
-    search->promises = promises_of(task);
+    search->promises = expected != NULL ? guarantees_in(text_of(expected)) : promises_of(task);
     path_format(search->folder, "%s.found", argv[0]);
     search->seed = is_graded ? strtoull(argv[ARGUMENT_SEED], NULL, 10) : 0;
     search->random_runs = runs != NULL ? strtoul(runs, NULL, 10) : USUAL_RUNS;

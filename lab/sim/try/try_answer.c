@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
+#include "lab/base/rule_program.h"
 #include "lab/sim/harness/checks.h"
 #include "lab/sim/try/log_story.h"
 #include "lab/sim/try/try_saved.h"
@@ -76,7 +77,8 @@ static void print_commands(struct search *search, unsigned finding)
 {
     const char *lab = getenv(TRY_LAB_VARIABLE);
     bool own_rule = strcmp(search->rule, search->task->own_rule) == 0;
-    bool program = getenv(TRY_FILE_VARIABLE) == NULL;
+    const char *program = getenv(TRY_FILE_VARIABLE) == NULL ? getenv(RULE_PROGRAM_VARIABLE) : NULL;
+    bool is_command = program != NULL && strcmp(program, search->rule) == 0;
     FILE *out = search->page.out;
 
     if (lab == NULL) { /* lab grade has started this program, and deletes the saved runs */
@@ -85,7 +87,7 @@ static void print_commands(struct search *search, unsigned finding)
     fputs(_("\n  Again, with every step and what the rule prints:\n"), out);
     fprintf(out, "    %s try %s --again %s", lab, search->task->name, finding_name(finding));
     if (!own_rule) {
-        try_print_argument(out, program ? "--program" : "--rule", search->rule);
+        try_print_argument(out, is_command ? "--program" : "--rule", search->rule);
     }
     if (finding < FINDING_PROBLEM) {
         fprintf(out, "%s    %s", _("\n  As a diagram, in a browser:\n"), lab);
@@ -97,8 +99,8 @@ static void print_commands(struct search *search, unsigned finding)
     if (access(saved_run_path(search, finding, "/run.scene"), R_OK) == 0) {
         fprintf(out, "%s    %s", _("\n  Step by step, with real processes:\n"), program_lab_for_live(lab));
         try_print_argument(out, "live", saved_run_path(search, finding, "/run.scene"));
-        if (program) {
-            try_print_argument(out, "--program", search->rule);
+        if (program != NULL) {
+            try_print_argument(out, "--program", program);
         }
     } else if (finding < FINDING_PROBLEM && own_rule && search->task->processes != NULL) {
         bool lab_compiles = strstr(lab, "docker ") == lab; /* and the host may have no make */
@@ -170,6 +172,24 @@ static void print_table(struct search *search)
     }
 }
 
+/* The author of a rule may have wanted more than its part promises. */
+static void print_success(struct search *search)
+{
+    unsigned finding = choose_finding(search);
+    bool is_part = search->task->promises == 0;
+    bool is_parts_rule = strstr(search->rule, search->task->own_rule) != NULL;
+    FILE *out = search->page.out;
+
+    if (getenv(TRY_EXPECT_VARIABLE) != NULL) {
+        fputs(_("\n  All expected guarantees held.\n"), out);
+    } else if (is_part && !is_parts_rule && finding != FINDINGS) {
+        fprintf(out, _("\n  %s allows each ✗. To require a guarantee, add --expect %s.\n"),
+                search->task->name, finding_name(finding));
+    } else {
+        fputs(_("\n  All promised guarantees held.\n"), out);
+    }
+}
+
 void answer_print_text(struct search *search)
 {
     FILE *out = search->page.out;
@@ -185,11 +205,12 @@ void answer_print_text(struct search *search)
         }
     }
     if (answer_outcome(search) == OUTCOME_HOLDS) {
-        fputs(_("\n  All promised guarantees held.\n"), out);
+        print_success(search);
     } else if (answer_outcome(search) == OUTCOME_UNKNOWN) {
         fputs(_("\n  The rule delivered nothing, so there is nothing to judge.\n"), out);
     }
-    if (choose_finding(search) != FINDINGS) {
+    bool is_as_expected = getenv(TRY_EXPECT_VARIABLE) != NULL && answer_outcome(search) == OUTCOME_HOLDS;
+    if (choose_finding(search) != FINDINGS && !is_as_expected) {
         print_finding(search, choose_finding(search));
     }
     fputc('\n', out);

@@ -151,7 +151,11 @@ static int run_script(const struct task *task, const char *const *command, struc
     if (realpath("/proc/self/exe", lab) != NULL) {
         setenv(WORDS_PROGRAM_VARIABLE, lab, 1); /* for the compiled program */
     }
-    int status = subprocess_run(&(struct subprocess){.arguments = command, .output = STREAM_TO_ERRORS});
+    int status = subprocess_run(
+        &(struct subprocess){.arguments = command,
+                             .output = STREAM_TO_ERRORS,
+                             .errors = task->diagnostics != NULL ? STREAM_CAPTURED : STREAM_INHERITED,
+                             .captured = task->diagnostics});
     if (status == NO_COMPILER && program_is_missing_in_image("gcc", error)) {
         return ERROR_PROCESS;
     }

@@ -17,6 +17,7 @@ struct task {
     const char *rule_file;              /* such as "order.c"; NULL for all of Paxos or the chat */
     char own_rule[PATH_MAX];            /* the part's rule, or the exercise's skeleton */
     char library[32];                   /* the file in build/ that a rule is linked with */
+    struct buffer *diagnostics;         /* gets the compiler's messages; NULL: standard error does */
 };
 
 /* Returns ERROR_CONFIG if there are neither sources nor an installed copy. */

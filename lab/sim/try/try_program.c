@@ -4,8 +4,10 @@
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"
 #include "lab/base/rule_program.h"
+#include "lab/plan/rule_source.h"
 #include "lab/plan/short_program.h"
 #include "lab/sim/try/rule_copy.h"
+#include "lab/sim/try/rule_file.h"
 #include "lab/sim/try/try.h"
 
 #include <errno.h>
@@ -128,16 +130,6 @@ static bool is_utf16_file(const char *path)
     return is_utf16;
 }
 
-static bool copy_as_utf8(const char *path, const char *folder)
-{
-    char *text = utf8_from_file(path);
-    bool copied =
-        text != NULL && file_replace(PATH_OF("%s/%s", folder, basename(path)), text_of(text), 0666) == 0;
-
-    free(text);
-    return copied;
-}
-
 /* Compilers cannot read UTF-16, which some Windows editors write. If the rule or a header beside it has that
  * encoding, copies them to PROGRAM.utf8, and returns the copy of the rule. Otherwise returns `rule`. */
 static const char *convert_rule(const char *rule, const char *program, char copy[PATH_MAX])
@@ -151,9 +143,9 @@ static const char *convert_rule(const char *rule, const char *program, char copy
         is_needed = is_needed || is_utf16_file(headers.gl_pathv[i]);
     }
     bool copied = is_needed && directory_remove(folder, NULL) == 0 &&
-                  directory_make(folder, "cd", NULL) == 0 && copy_as_utf8(rule, folder);
+                  directory_make(folder, "cd", NULL) == 0 && rule_copy_as_utf8(rule, folder);
     for (size_t i = 0; copied && i < headers.gl_pathc; i++) {
-        copied = copy_as_utf8(headers.gl_pathv[i], folder);
+        copied = rule_copy_as_utf8(headers.gl_pathv[i], folder);
     }
     globfree(&headers);
     if (!copied) {
@@ -217,11 +209,30 @@ static int build_short(const struct task *task, struct rule_choice choice, const
     return task_compile_short(task, rule, name, program, error);
 }
 
+/* For a rule in Python or Java. */
+static int build_for_file(const struct task *task, const char *file, const char *program, struct error *error)
+{
+    char command[PATH_MAX];
+
+    if (task->cluster != NULL || task->is_short) {
+        return error_set(error, ERROR_CONFIG, "Python and Java can only replace the order.c of parts 1 to 4");
+    }
+    if (rule_file_build(file, task->name, PATH_OF("%s.built", program), command, error) != 0) {
+        return error->code;
+    }
+    setenv(RULE_PROGRAM_VARIABLE, command, 1);
+    return task_compile_for_program(task, program, error);
+}
+
 static int build(const struct task *task, struct rule_choice choice, const char *program, struct error *error)
 {
     char copy[PATH_MAX];
     const char *rule = choice.file != NULL ? choice.file : task->own_rule;
+    enum rule_language language = rule_source_language(rule);
 
+    if (language == RULE_IN_PYTHON || language == RULE_IN_JAVA) {
+        return build_for_file(task, rule, program, error);
+    }
     if (choice.file != NULL || task->is_short) {
         rule = convert_rule(rule, program, copy);
     }
@@ -264,4 +275,15 @@ int try_program_build(const struct task *task, struct rule_choice choice, char p
     }
     lock_place(program);
     return build(task, choice, program, error);
+}
+
+int try_program_build_piped(const struct task *task, const char *file, const char *program,
+                            struct error *error)
+{
+    char copy[PATH_MAX];
+
+    if (check_sizes(file, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    return task_compile(task, "pipe", convert_rule(file, program, copy), program, error);
 }

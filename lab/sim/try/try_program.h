@@ -7,7 +7,7 @@
 
 /* At most one field is set. Without either, the task's own rule is tried. */
 struct rule_choice {
-    const char *file;    /* a rule in C */
+    const char *file;    /* a rule in C, Python or Java */
     const char *command; /* starts a rule in another language */
 };
 
@@ -15,5 +15,9 @@ struct rule_choice {
  * until other searches of this task have ended. Errors: ERROR_CONFIG, ERROR_FILE, ERROR_PROCESS. */
 int try_program_build(const struct task *task, struct rule_choice choice, char program[PATH_MAX],
                       struct error *error);
+
+/* Compiles a rule in C into a program that answers events. Errors: ERROR_CONFIG, ERROR_PROCESS. */
+int try_program_build_piped(const struct task *task, const char *file, const char *program,
+                            struct error *error);
 
 #endif
