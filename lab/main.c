@@ -52,8 +52,11 @@ static const struct lab_command commands[] = {
         "replicas side by side. Only --nodes, --program, --out, --json and --allow-slow apply then. Without "
         "parts, runs parts 1 "
         "to 4 and Paxos on the same bad network (--delay 0-40ms --loss 0.02 "
-        "--duplicate 0.02), kills members, and prints a table of guarantees and costs."),
-     N_("Exit status: 0 every part behaved as expected, 1 one did not, 2 cannot tell.")},
+        "--duplicate 0.02), kills members, and prints a table of guarantees and costs. A FILE in C, Python or Java is a rule of your own, and each argument then gets a column in that table. The rule runs on parte2, or with parte1=FILE on multicast. See docs/languages.md."),
+     N_("Exit status: 0 every part behaved as expected, 1 one did not, 2 cannot tell."),
+     N_("  lab demo parte2 parte3          let two writes race in two parts\n"
+        "  lab demo                        measure what each part guarantees\n"
+        "  lab demo chain.py parte3 paxos  measure a rule of your own beside them\n")},
     {"live", "[SCENE]", N_("let a class control real processes from a web page"), NULL,
      IF_COMPLETE(live_command),
      N_("A class controls real processes from a web page. Each argument is a scene, or a part for free play. "

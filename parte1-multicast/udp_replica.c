@@ -79,17 +79,22 @@ static bool is_own_command(const struct udp_replica *replica, const struct messa
 
 void replica_send(struct udp_replica *replica, struct message *message)
 {
+    const struct message sent = message_sent_by(message, text_of(replica->id));
     struct error error;
 
+    if (message_check_receiver(message, replica->members, replica->member_count, &error) != 0) {
+        log_say(&replica->log, LOG_ERROR, "discard", "not sent: %s", error.text);
+        return;
+    }
     buffer_clear(&replica->encoded);
-    message_encode(message, &replica->encoded);
+    message_encode(&sent, &replica->encoded);
     if (replica->encoded.length > MESSAGE_DATAGRAM_MAX) {
         log_say(&replica->log, LOG_ERROR, "discard",
                 "not sent: %zu bytes long, but at most %d fit one datagram", replica->encoded.length,
                 MESSAGE_DATAGRAM_MAX);
         return;
     }
-    event_send(&replica->log, message); /* before sending, so that no delivery is logged earlier */
+    event_send(&replica->log, &sent); /* before sending, so that no delivery is logged earlier */
     if (multicast_send(&replica->multicast, buffer_text(&replica->encoded), &error) != 0) {
         log_say(&replica->log, LOG_ERROR, "discard", "not sent: %s", error.text);
         return;
@@ -162,7 +167,10 @@ static void on_datagram(struct multicast *multicast, struct text bytes, const st
         return;
     }
     check_name(replica, message, from);
-    fault_link_receive(&replica->faults, message->sender_id, message, (struct receipt){0});
+    /* Nodes know only the group's address, so a datagram for one node reaches all, and the others drop it. */
+    if (message_is_for(message, text_of(replica->id))) {
+        fault_link_receive(&replica->faults, message_last_sender(message), message, (struct receipt){0});
+    }
     message_unref(message);
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/base/container_of.h"
 #include "common/memory.h"
+#include "common/stamp.h"
 
 #include <string.h>
 
@@ -16,7 +17,7 @@ static void on_delivery(struct amqp_link *link, const struct amqp_delivery *deli
         links_decode(&replica->links, delivery, group->control != NULL, text_of(replica->links.queue));
 
     if (message != NULL) {
-        struct text sender = group->sender != NULL ? text_of(group->sender) : message->sender_id;
+        struct text sender = group->sender != NULL ? text_of(group->sender) : message_last_sender(message);
         fault_link_receive(&replica->links.faults, sender, message,
                            (struct receipt){delivery->connection, delivery->tag});
         message_unref(message);
@@ -119,15 +120,27 @@ void replica_send(struct replica *replica, struct message *message, const char *
     struct request *request = requests_find(&replica->requests, message);
     /* No client waits for a rule's own message, or for a forwarded command. */
     bool tracked = request != NULL && !request->published;
+    bool is_ordered = replica->links.group.control != NULL;
+    bool is_unicast = message->route.receiver_id.bytes != NULL;
+    const struct message sent = is_ordered ? *message : message_sent_by(message, text_of(replica->shell.id));
     struct error error;
 
-    if (request == NULL && replica->links.group.control != NULL) {
+    if (is_ordered && (request == NULL || is_unicast)) {
         log_say(&replica->shell.log, LOG_ERROR, "discard",
                 "not sent: only in parts 1 and 2 may a rule send its own messages");
         return;
     }
-    encode(replica, message);
-    event_send(&replica->shell.log, message); /* before the publish, so that no delivery is logged earlier */
+    if (message_check_receiver(message, replica->members, replica->member_count, &error) != 0) {
+        log_say(&replica->shell.log, LOG_ERROR, "discard", "not sent: %s", error.text);
+        return;
+    }
+    if (is_unicast) {
+        size_t receiver = stamp_member(replica->members, replica->member_count, message->route.receiver_id);
+        exchange = ""; /* this exchange routes by the name of the queue */
+        routing_key = replica->member_queues[receiver];
+    }
+    encode(replica, &sent);
+    event_send(&replica->shell.log, &sent); /* before the publish, so that no delivery is logged earlier */
     if (tracked) {
         request->published = true;
         request->seq = message->seq;

@@ -1,6 +1,7 @@
 /* The demonstration measures the guarantee matrix (matrix.h). Each part gets the same commands on the same
  * bad networks, then drills (runs in which a member is killed), then runs for the cost and the speed.
  * With parts as its arguments, it runs one experiment in them, and shows them side by side (sides.h).
+ * With a rule's file among them, the matrix has a row for each argument (demo_rules.c).
  *
  * Each run is a separate `lab run --again DIR`, so runs can overlap, and a user can repeat any of them.
  * demo_plan.c chooses the runs, demo_command.c executes them, and demo_output.c prints the matrix. */
@@ -44,16 +45,29 @@ struct demo {
     struct error error;  /* no run starts after an error */
     bool has_failed_run; /* a cell is unknown for another reason than the machine's speed */
     struct matrix matrix;
-    struct sides sides; /* none while the table is measured */
+    char commands[MATRIX_ROWS_MAX][PATH_MAX]; /* by row: starts a user's rule */
+    struct sides sides;                       /* none while the table is measured */
     bool is_on_terminal;
     bool has_screen; /* the alternate screen is open, and shows the table so far */
     uv_signal_t resized;
 };
 
+/* ---- demo_rules.c ---- */
+
+/* Gives the matrix a row for each argument, and builds the rules among them. A wrong argument sets
+ * `demo->error`, and a rule that does not compile sets the `failure` of its row. */
+void demo_choose_rows(struct demo *demo);
+
+/* Returns true, and records it in the matrix, if a user's rule has made this run fail. */
+bool demo_blame_rule(struct demo *demo, const struct demo_run *run);
+
 /* ---- demo_plan.c ---- */
 
 /* The number of runs of each part on a bad network. */
 unsigned demo_count_seeds(const struct demo *demo);
+
+/* Returns an error if the part is not built, or lacks RabbitMQ. */
+int demo_check_part(const struct demo *demo, const struct part_plan *plan, struct error *error);
 
 /* Adds the runs that measure one row of the matrix. A failure sets `demo->error`. */
 void demo_plan_row(struct demo *demo, size_t row);

@@ -47,6 +47,18 @@ static const struct story *story_of(const struct sides *sides, enum side_stage s
     return &stories[stage == SIDE_RACE ? EXPERIMENT_RACE : sides->experiment];
 }
 
+/* True if a user has replaced or edited the rule of Parte 1 or Parte 2. The part's words do not describe it.
+ */
+static bool has_own_rule(const struct side *side)
+{
+    return run_has_own_rule(&side->run) || (!side->plan->agrees && side_is_unexpected(side));
+}
+
+static bool shows_own_rule(const struct sides *sides)
+{
+    return has_own_rule(&sides->items[0]) || has_own_rule(&sides->items[sides->count - 1]);
+}
+
 static bool shows_paxos(const struct sides *sides)
 {
     return part_is_paxos(sides->items[0].plan) || part_is_paxos(sides->items[sides->count - 1].plan);
@@ -57,6 +69,9 @@ static const char *heading_of_race(const struct sides *sides)
 {
     bool has_learners = shows_paxos(sides);
 
+    if (shows_own_rule(sides)) {
+        return _("The writes x = 1 and x = 2 are in flight together. x = 1 is late at node3.");
+    }
     if (sides->experiment != EXPERIMENT_RACE && sides->items[0].plan->agrees) {
         return has_learners
                    ? _("One process orders x = 1 and x = 2. As a test, the lab swaps them at replica 3.")
@@ -126,8 +141,9 @@ static void print_for_replicas(const struct page *page, const struct sides *side
 static void add_title(struct column *column, const struct side *side)
 {
     char name[NAME_MAX_SIZE];
+    const char *title = has_own_rule(side) ? _("your rule") : _(side->plan->title);
 
-    column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), _(side->plan->title))));
+    column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), title)));
 }
 
 /* Says who chooses the order of arrival. A queue of RabbitMQ keeps the order of one publisher. */
@@ -135,6 +151,9 @@ static void add_cause(struct column *column, const struct side *side)
 {
     const char *lines;
 
+    if (has_own_rule(side)) {
+        return;
+    }
     if (part_is_paxos(side->plan)) {
         lines = _("One leader numbers all writes.\nThe votes may arrive in any order.");
     } else if (!side->plan->has_broker) {
@@ -198,7 +217,12 @@ static void add_finding_of_race(struct column *column, const struct side *side)
 
 static void add_finding_of_third_write(struct column *column, const struct side *side)
 {
-    add_finding(column, &stories[side->run.experiment], side->findings[SIDE_THIRD_WRITE]);
+    struct story story = stories[side->run.experiment];
+
+    if (has_own_rule(side) && side->run.experiment == EXPERIMENT_LOSS) {
+        story.success = N_("node3 gets the write");
+    }
+    add_finding(column, &story, side->findings[SIDE_THIRD_WRITE]);
 }
 
 /* ---- the cost ---- */
@@ -231,6 +255,8 @@ static void add_route(struct column *column, const struct side *side)
 
     if (cost->state != COST_KNOWN) {
         column_add(column, STYLE_PLAIN, text_of("?"));
+    } else if (cost->has_unicasts) {
+        column_add(column, STYLE_PLAIN, text_of(_("some messages go to one node")));
     } else if (side->plan->agrees || cost->hops == 1) {
         column_add(column, STYLE_PLAIN, text_of(_(side->plan->route)));
     } else {
@@ -254,6 +280,8 @@ static void add_sum(struct column *column, const struct side *side)
         buffer_add_format(&sum, _("%s to the broker + %s from it"), sent, received);
     } else if (part_is_paxos(side->plan)) {
         buffer_add_format(&sum, _("%s accepts + %s votes"), sent, received);
+    } else if (size->cost.has_unicasts) {
+        buffer_add_format(&sum, _("%s sent, %s received"), sent, received);
     } else {
         buffer_add_format(&sum, _("%s to each of %u nodes"), sent, size->nodes);
     }
@@ -381,7 +409,8 @@ static void print_balance(const struct page *page, const struct sides *sides)
     name_of(name, &sides->items[1]);
     weigh_findings(&balance, sides);
     weigh_costs(&balance, &sides->items[0].sizes[0].cost, &sides->items[1].sizes[0].cost);
-    if (sides->experiment != EXPERIMENT_CRASH) { /* that experiment has shown it */
+    /* The crash has shown it already, and the lab does not know the coordinator of a user's rule. */
+    if (sides->experiment != EXPERIMENT_CRASH && !shows_own_rule(sides)) {
         weigh_coordinators(&balance, sides->items[0].plan, sides->items[1].plan);
     }
     print_list(page, STRING_OF(_("%s gains:"), name), &balance.gains);

@@ -158,8 +158,9 @@ static cJSON *describe_matrix(const struct matrix *matrix)
     }
     for (size_t r = 0; r < matrix->row_count; r++) {
         struct matrix_row *row = &shown.rows[r];
-        cJSON_AddStringToObject(titles, row->part, _(row->title));
+        cJSON_AddStringToObject(titles, row->name, _(row->title));
         row->runs = 0;
+        row->file = NULL;
         for (enum promise c = 0; c < PROMISE_COUNT; c++) {
             const char *directory = row->cells[c].proof.directory;
             row->cells[c].proof.directory = directory != NULL ? (char *)report_html_name(directory) : NULL;

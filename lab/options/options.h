@@ -12,15 +12,7 @@
 #define EXIT_CANNOT_TELL 2
 #define EXIT_INTERRUPTED 130
 
-#define DEMO_SIZES_MAX 5 /* that the screen has room for */
-
 #define HELP_COLUMN 22 /* where the descriptions of --help begin */
-
-/* The numbers of nodes in `lab demo --nodes 3,5,7`. */
-struct demo_sizes {
-    unsigned nodes[DEMO_SIZES_MAX];
-    size_t count;
-};
 
 struct lab_options {
     const char *command;
@@ -43,6 +35,7 @@ struct lab_options {
     uint64_t given;      /* one bit for each option */
     char **files;        /* the arguments that are not options */
     int file_count;
+    bool has_rule_files; /* an argument of `lab demo` is a rule's file */
 };
 
 /* Reads a command line; argv[0] is the command. Warns of options that have no effect. */

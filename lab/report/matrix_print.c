@@ -1,4 +1,5 @@
 /* The matrix as a table and as JSON. */
+#include "common/base/min_max.h"
 #include "common/base/words.h"
 #include "lab/report/columns.h"
 #include "lab/report/matrix.h"
@@ -7,6 +8,7 @@
 
 #define GAP       "  "
 #define WIDTH_MIN 7 /* fits "✗ 15/15", so the columns do not move while the table fills */
+#define WIDTH_CUT 9 /* five such columns fit 80 */
 #define WIDTH_MAX 30
 #define NO_RESULT "·"
 
@@ -35,25 +37,46 @@ static void add_cell(struct column *column, const struct matrix_cell *cell)
     }
 }
 
-static void add_count(struct column *column, enum cost_state state, double count)
+/* `figures` appear only if the cost is known. */
+static void add_figures(struct column *column, const struct write_cost *cost, const char *figures)
 {
-    char number[WORDS_NUMBER_MAX];
-
-    if (state == COST_KNOWN) {
-        column_add(column, STYLE_STRONG, text_of(write_cost_number(number, count)));
-    } else if (state == COST_UNMEASURED) {
+    if (cost->state == COST_KNOWN) {
+        column_add(column, STYLE_STRONG, text_of(figures));
+    } else if (cost->state == COST_UNMEASURED) {
         column_add(column, STYLE_FAINT, text_of(NO_RESULT));
     } else {
         column_add(column, STYLE_DOUBT, text_of("?"));
     }
 }
 
-static void add_labels(struct column *column)
+/* Each of several sizes has room for only one line. */
+static void add_cost(struct column *column, const struct write_cost *cost, bool is_one_line)
+{
+    char number[WORDS_NUMBER_MAX];
+    const char *messages =
+        STRING_OF("%s%s", write_cost_number(number, cost->messages), cost->has_heartbeats ? "+" : "");
+
+    if (is_one_line) {
+        add_figures(column, cost, STRING_OF("%s; %d", messages, cost->delays));
+    } else {
+        add_figures(column, cost, messages);
+        add_figures(column, cost, STRING_OF("%d", cost->delays));
+    }
+}
+
+static void add_labels(struct column *column, const struct demo_sizes *sizes)
 {
     column_add(column, STYLE_PLAIN, text_of(""));
     column_add(column, STYLE_PLAIN, text_of(""));
     for (enum promise promise = 0; promise < PROMISE_TABLE_COUNT; promise++) {
         column_add(column, STYLE_PLAIN, text_of(_(promise_title(promise))));
+    }
+    if (sizes->count > 1) {
+        for (size_t i = 0; i < sizes->count; i++) {
+            column_add(column, STYLE_STRONG,
+                       text_of(STRING_OF(_("n=%u: messages; delays"), sizes->nodes[i])));
+        }
+        return;
     }
     column_add(column, STYLE_STRONG, text_of(_("messages per write")));
     column_add(column, STYLE_STRONG, text_of(_("network delays")));
@@ -61,13 +84,33 @@ static void add_labels(struct column *column)
 
 static void add_part(struct column *column, const struct matrix_row *row)
 {
-    column_add(column, STYLE_STRONG, text_of(row->part));
-    column_add(column, STYLE_FAINT, text_of(_(part_plan_find(row->part)->heading)));
+    const char *heading =
+        row->file != NULL ? STRING_OF(_("on %s"), row->part) : _(part_plan_find(row->part)->heading);
+
+    column_add(column, STYLE_STRONG, text_of(row->name));
+    column_add(column, STYLE_FAINT, text_of(heading));
     for (enum promise promise = 0; promise < PROMISE_TABLE_COUNT; promise++) {
         add_cell(column, &row->cells[promise]);
     }
-    add_count(column, row->cost.state, row->cost.messages);
-    add_count(column, row->cost.state, row->cost.delays);
+    for (size_t i = 0; i < MAX(row->sizes.count, 1); i++) {
+        add_cost(column, &row->costs[i], row->sizes.count > 1);
+    }
+}
+
+/* Cuts the longest headings until the table fits the page. The labels in the first column stay whole. */
+static void fit_columns(struct column *columns, size_t count, size_t page_width)
+{
+    column_fit(&columns[0], WIDTH_MIN, WIDTH_MAX);
+    for (size_t most = WIDTH_MAX; most >= WIDTH_CUT; most--) {
+        size_t width = columns[0].width;
+        for (size_t i = 1; i < count; i++) {
+            column_fit(&columns[i], WIDTH_MIN, most);
+            width += strlen(GAP) + columns[i].width;
+        }
+        if (width <= page_width) {
+            return;
+        }
+    }
 }
 
 void matrix_print(const struct page *page, const struct matrix *matrix)
@@ -75,16 +118,14 @@ void matrix_print(const struct page *page, const struct matrix *matrix)
     struct column columns[1 + MATRIX_ROWS_MAX] = {{.margin = ""}};
     size_t count = 1;
 
-    add_labels(&columns[0]);
+    add_labels(&columns[0], &matrix->rows[0].sizes);
     for (const struct matrix_row *row = matrix->rows; row < matrix->rows + matrix->row_count; row++) {
         if (row->is_measured) {
             columns[count].margin = GAP;
             add_part(&columns[count++], row);
         }
     }
-    for (size_t i = 0; i < count; i++) {
-        column_fit(&columns[i], WIDTH_MIN, WIDTH_MAX);
-    }
+    fit_columns(columns, count, page->width);
     columns_print(page, columns, count);
     page_print(page, STYLE_FAINT,
                _("✓ 8/8: held in all 8 runs.  ✗ 5/8: violated in 5 of them.  –: does not apply.\n"
@@ -95,7 +136,7 @@ void matrix_print(const struct page *page, const struct matrix *matrix)
 void matrix_print_reason(const struct page *page, const struct matrix_row *row, enum promise promise)
 {
     const struct matrix_cell *cell = &row->cells[promise];
-    const char *title = STRING_OF("%s, %s", row->part, _(promise_title(promise)));
+    const char *title = STRING_OF("%s, %s", row->name, _(promise_title(promise)));
 
     if (cell->outcome == CELL_UNKNOWN) {
         page_print_entry(page, STYLE_DOUBT, "? ", title,
@@ -160,6 +201,9 @@ cJSON *matrix_describe_cost(const struct write_cost *cost)
     add_figure(object, "messages_per_command", cost->state == COST_KNOWN ? cost->messages : -1);
     add_figure(object, "hops", cost->state == COST_KNOWN ? cost->hops : -1);
     add_figure(object, "delays", cost->state == COST_KNOWN ? cost->delays : -1);
+    if (cost->has_heartbeats) {
+        cJSON_AddTrueToObject(object, "heartbeats");
+    }
     return object;
 }
 
@@ -167,7 +211,12 @@ static cJSON *describe_row(const struct matrix_row *row)
 {
     cJSON *object = cJSON_CreateObject();
 
-    cJSON_AddStringToObject(object, "part", row->part);
+    cJSON_AddStringToObject(object, "part", row->name);
+    if (row->file != NULL) {
+        add_string(object, "file", text_of(row->file));
+        cJSON_AddStringToObject(object, "runs_on", row->part);
+        add_string(object, "error", text_of(row->failure.words));
+    }
     cJSON_AddBoolToObject(object, "built", row->is_built);
     cJSON *runs = cJSON_AddArrayToObject(object, "runs");
     for (size_t i = 0; i < row->runs; i++) {
@@ -177,10 +226,15 @@ static cJSON *describe_row(const struct matrix_row *row)
     for (enum promise column = 0; column < PROMISE_COUNT; column++) {
         document_add(cells, promise_name(column), describe_cell(&row->cells[column]));
     }
-    cJSON *price = document_add(object, "price", matrix_describe_cost(&row->cost));
+    cJSON *price = document_add(object, "price", matrix_describe_cost(&row->costs[0]));
     add_figure(price, "p50_us", (double)row->speed.p50_us);
     add_figure(price, "p99_us", (double)row->speed.p99_us);
     add_figure(price, "commands_per_second", row->speed.rate);
+    cJSON *prices = row->sizes.count > 0 ? cJSON_AddArrayToObject(object, "prices") : NULL;
+    for (size_t i = 0; i < row->sizes.count; i++) {
+        cJSON *size = document_add(prices, NULL, matrix_describe_cost(&row->costs[i]));
+        document_add_int(size, "nodes", row->sizes.nodes[i]);
+    }
     if (row->lacks_broker) {
         cJSON_AddTrueToObject(object, "needs_rabbitmq");
     }

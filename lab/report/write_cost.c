@@ -12,6 +12,9 @@ struct tally {
     uint64_t sent, received, total;
     bool is_complete; /* each message has reached each of its receivers once */
     int hops;         /* -1 if they are unknown */
+    bool has_unicasts;
+    bool has_heartbeats;  /* a timer has caused further messages */
+    bool waits_for_timer; /* a timer has caused a delivery */
 };
 
 /* ---- hops. Times would not show them: a slow disk looks like one more hop. ---- */
@@ -49,6 +52,20 @@ static int count_most_hops(const struct history *history, const uint32_t *causes
 
 /* ---- messages ---- */
 
+/* Marks the events whose chain of causes begins with a timer. The caller frees the array. */
+static bool *find_timed(const struct drawn_run *drawn, const uint32_t *causes)
+{
+    const struct history *history = drawn->history;
+    bool *is_timed = memory_new_zeroed(history->event_count, sizeof *is_timed);
+
+    for (size_t rank = 0; rank < history->event_count; rank++) {
+        uint32_t event = drawn->order[rank];
+        is_timed[event] = causes[event] != HISTORY_NONE ? is_timed[causes[event]]
+                                                        : history->events[event].kind == EVENT_RULE_TIMER;
+    }
+    return is_timed;
+}
+
 static unsigned count_receivers(const struct run_options *run, const struct process *sender)
 {
     const struct part_plan *plan = part_plan_find(run->part);
@@ -65,17 +82,26 @@ static struct tally tally_rule(const struct run_options *run, const struct drawn
     const struct history *history = drawn->history;
     uint32_t *causes = rule_find_causes(history, drawn->order);
     struct tally tally = {.hops = count_most_hops(history, causes)};
+    bool *is_timed = find_timed(drawn, causes);
     uint64_t due = 0;
 
     for (const struct event *line = history->events; line < history->events + history->event_count; line++) {
+        if (is_timed[line - history->events]) {
+            tally.has_heartbeats = true;
+            tally.waits_for_timer |= line->kind == EVENT_DELIVER;
+            continue;
+        }
         if (event_is_sending(line)) {
+            bool is_unicast = line->message.receiver != NAMES_NONE;
+            tally.has_unicasts |= is_unicast;
             tally.sent++;
-            due += count_receivers(run, &history->processes[line->process]);
+            due += is_unicast ? 1 : count_receivers(run, &history->processes[line->process]);
         }
         tally.received += event_is_receipt(line);
     }
     tally.total = part_plan_find(run->part)->has_broker ? tally.sent + tally.received : tally.received;
     tally.is_complete = tally.received == due;
+    free(is_timed);
     free(causes);
     return tally;
 }
@@ -103,30 +129,20 @@ static struct tally tally_paxos(const struct run_options *run, const struct draw
 
 /* ---- the cost ---- */
 
-static bool uses_timer(const struct history *history)
-{
-    for (size_t i = 0; i < history->event_count; i++) {
-        if (history->events[i].kind == EVENT_RULE_TIMER) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct write_cost write_cost_of(const struct run_options *run, const struct report *report)
 {
     struct drawn_run drawn;
 
-    if (uses_timer(&report->history)) {
+    drawn_run_open(&drawn, report);
+    struct tally tally =
+        drawn.price.transport == TRANSPORT_PAXOS ? tally_paxos(run, &drawn) : tally_rule(run, &drawn);
+    drawn_run_free(&drawn);
+    if (tally.waits_for_timer) {
         return (struct write_cost){.state = COST_TIMED};
     }
     if (!run->was_staged) {
         return (struct write_cost){.state = run->was_cut_short ? COST_INCOMPLETE : COST_UNFINISHED};
     }
-    drawn_run_open(&drawn, report);
-    struct tally tally =
-        drawn.price.transport == TRANSPORT_PAXOS ? tally_paxos(run, &drawn) : tally_rule(run, &drawn);
-    drawn_run_free(&drawn);
     if (!tally.is_complete || tally.hops < 0) {
         return (struct write_cost){.state = COST_INCOMPLETE};
     }
@@ -136,7 +152,9 @@ struct write_cost write_cost_of(const struct run_options *run, const struct repo
                                .sent = (double)tally.sent / run->writers,
                                .received = (double)tally.received / run->writers,
                                .hops = tally.hops,
-                               .delays = tally.hops * links_per_hop};
+                               .delays = tally.hops * links_per_hop,
+                               .has_unicasts = tally.has_unicasts,
+                               .has_heartbeats = tally.has_heartbeats};
 }
 
 const char *write_cost_obstacle(const struct write_cost *cost)

@@ -14,7 +14,7 @@ enum cost_state {
     COST_UNMEASURED,
     COST_KNOWN,
     COST_INCOMPLETE, /* a message was lost, late or repeated, so another run may tell */
-    COST_TIMED,      /* the rule sends or delivers on a timer */
+    COST_TIMED,      /* a delivery waits for the rule's timer */
     COST_UNFINISHED  /* a write was not delivered, or its messages did not end */
 };
 
@@ -25,6 +25,8 @@ struct write_cost {
     double sent, received; /* by the members. In Paxos: the leader's accepts, and the acceptors' votes */
     int hops;              /* the longest chain of messages that a delivery has waited for */
     int delays;            /* the links that this chain crosses: a hop through a broker has two */
+    bool has_unicasts;
+    bool has_heartbeats; /* the rule also sends on a timer; those messages are not counted */
 };
 
 struct write_cost write_cost_of(const struct run_options *run, const struct report *report);

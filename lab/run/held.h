@@ -34,6 +34,14 @@ void held_list_release(struct held_list *list, const char *receiver, const char 
 /* Releases only those messages. They overtake the earlier ones. */
 void held_list_overtake(struct held_list *list, const char *receiver, const char *key, const char *value);
 
+/* The same for only the oldest of those messages. Other nodes may have relayed further copies. */
+void held_list_overtake_once(struct held_list *list, const char *receiver, const char *key,
+                             const char *value);
+
+/* Releases the messages for `receiver`, except the writes of `value` and what follows them from the same
+ * sender. `value` may be NULL. If NET_NEXT has no room for all, call it again after held_list_is_done. */
+void held_list_release_others(struct held_list *list, const char *receiver, const char *value);
+
 /* True if the members have followed all orders. */
 bool held_list_is_done(const struct held_list *list);
 

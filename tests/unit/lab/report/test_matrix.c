@@ -69,10 +69,11 @@ static enum cell_outcome judge_drill(struct drill_logs logs)
 
     matrix_init(&matrix, true);
     const struct matrix_row *row = matrix_find_row(&matrix, logs.part);
-    bool is_repeated = matrix_add_run(&matrix, run.directory, true, &error) == MATRIX_REPEAT;
+    bool is_repeated =
+        matrix_add_run(matrix_find_row(&matrix, run.part), run.directory, true, &error) == MATRIX_REPEAT;
     if (is_repeated) {
         assert_int_equal(row->runs, 0);
-        assert_int_equal(matrix_add_run(&matrix, run.directory, false, &error), 0);
+        assert_int_equal(matrix_add_run(matrix_find_row(&matrix, run.part), run.directory, false, &error), 0);
     }
     enum cell_outcome outcome = row->cells[PROMISE_NODE].outcome;
     assert_int_equal(is_repeated, outcome == CELL_UNKNOWN);
@@ -132,7 +133,7 @@ static void a_run_that_a_slow_machine_cut_short_is_not_judged(void **state)
     assert_int_equal(run_write_description(&run, &error), 0);
 
     matrix_init(&matrix, true);
-    assert_int_equal(matrix_add_run(&matrix, run.directory, true, &error), 0);
+    assert_int_equal(matrix_add_run(matrix_find_row(&matrix, run.part), run.directory, true, &error), 0);
     assert_int_equal(matrix.rows[0].cells[PROMISE_DELIVERY].unknown_runs, 1);
     matrix_free(&matrix);
     directory_remove(run.directory, &error);
@@ -227,8 +228,8 @@ static struct write_cost cost_of(const char *node1, const char *node2, const cha
     }
 
     matrix_init(&matrix, true);
-    assert_int_equal(matrix_add_run(&matrix, run.directory, false, &error), 0);
-    struct write_cost cost = matrix_find_row(&matrix, run.part)->cost;
+    assert_int_equal(matrix_add_run(matrix_find_row(&matrix, run.part), run.directory, false, &error), 0);
+    struct write_cost cost = matrix_find_row(&matrix, run.part)->costs[0];
     matrix_free(&matrix);
     directory_remove(run.directory, &error);
     return cost;
