@@ -1,12 +1,15 @@
-"""The one checker of the table: writes resume, acknowledged writes are present, and the replicas agree."""
+"""The one checker of the table: writes resume, acknowledged writes are present, the replicas agree, and
+elections stop."""
 
-import contextlib
 import re
 import time
+from datetime import datetime
 
 from excuses import NO_EXCUSE, find_excuse
 
 from ordem import wait_until
+
+CALM, CALM_MAX = 3, 20  # seconds without an election
 
 
 def wait_until_none(find_fault):
@@ -31,18 +34,17 @@ def wait_for_writes(machines):
         )
 
 
-@contextlib.contextmanager
-def writers_paused(room):
-    writers = [machine.writer for machine in room.machines if machine.writer]
-    for writer in writers:
-        writer.is_paused = True
-    yield
-    for writer in writers:
-        writer.is_paused = False
+def find_fault_in_elections(room):
+    """Duelling leaders back off. So each election lengthens the calm that must follow the last one."""
+    times = re.findall(r'^{"ts":"([^"]*)".*"event":"elect"', room.logged_since(room.checked), re.M)
+    calm = min(CALM + 1.5 * len(times), CALM_MAX)
+    if times and time.time() < datetime.fromisoformat(max(times)).timestamp() + calm:
+        return f"the elections do not stop: the members have logged {len(times)} steps of them"
+    return None
 
 
-def find_fault_in_replicas(room, machines):
-    owed = set(room.acknowledged)
+def find_fault_in_replicas(room, machines, survivors):
+    owed = set(room.acknowledged) | survivors
     replicas = [room.system.read_replica(machine) for machine in machines]
     for machine, words in zip(machines, replicas):
         name = f"the replica on machine {machine.index + 1}"
@@ -63,6 +65,8 @@ def find_fault_in_replicas(room, machines):
 
 def find_fault_in_reads(room, machines):
     word = room.acknowledged[-1]
+    if any(word in machine.excused for machine in room.machines):  # no client has written since the loss
+        return None
     for machine in machines:
         if not room.system.is_readable(room, machine, word):
             return f"a client on machine {machine.index + 1} does not always read {word}"
@@ -72,23 +76,29 @@ def find_fault_in_reads(room, machines):
 def check(room, fault=None, victim=None):
     """Checks all promises, except those that the pages waive for this fault of that machine.
 
-    Returns the machines whose clients are served."""
-    excuse = find_excuse(room.system, fault, victim) if fault else NO_EXCUSE
+    In an idle room it checks those that need no write. Returns the machines whose clients are served."""
+    excuse = find_excuse(room.system, fault, victim.index) if fault else NO_EXCUSE
     room.stage = fault or f"after {room.stage}"
-    if excuse.logged:
+    if excuse.logged and not room.is_idle:
         unlogged = f'no process has logged "{excuse.logged}"'
         wait_until_none(lambda: not re.search(excuse.logged, room.logged_since(room.checked)) and unlogged)
 
     served = [machine for machine in room.machines if not excuse.unserved(machine, victim)]
     current = [machine for machine in room.machines if not excuse.stale(machine, victim)]
+    survivors = excuse.survivors(room)
     for machine in room.machines:
         if excuse.forgets(machine, victim):
-            machine.excused |= room.words_before_last_stop()
+            machine.excused |= room.words_before_last_stop() - survivors
     room.may_have_foreign_data |= excuse.takes_foreign_data
 
-    wait_for_writes(served)
-    with writers_paused(room):
-        wait_until_none(lambda: find_fault_in_replicas(room, current) or find_fault_in_reads(room, served))
+    writing = [] if room.is_idle else served
+    wait_for_writes(writing)
+    with room.idle():
+        wait_until_none(
+            lambda: find_fault_in_replicas(room, current, survivors) or find_fault_in_reads(room, served)
+        )
+        if room.checked and not excuse.keeps_electing:  # no fault has caused the first election
+            wait_until_none(lambda: find_fault_in_elections(room))
     room.checked = room.log_sizes()
-    wait_for_writes(served)  # the next fault hits clients that are writing
+    wait_for_writes(writing)  # the next fault hits clients that are writing
     return served

@@ -4,14 +4,16 @@ import concurrent.futures
 import contextlib
 import itertools
 import os
+import re
 import shutil
+import signal
 import threading
 import time
 from pathlib import Path
 
 from logs import read_log
-from machines import classroom
-from ordem import LIMIT, wait_until
+from machines import Laptop, classroom
+from ordem import LIMIT, scratch_folder, wait_until
 
 DATA_FOLDERS = ("data", "build/data")
 
@@ -20,6 +22,17 @@ def has_started(member):
     """True if the member is ready, or says why it is not."""
     events = read_log(member.log)
     return any(event["event"] == "ready" or event["level"] != "info" for event in events)
+
+
+def data_folder_of(line):
+    settings = dict(re.findall(r"(\w+)=(\S+)", line))
+    return settings.get("DATA_DIR", f"data/{settings['NODE_ID']}")
+
+
+def copy_folders(names, source, target):
+    for name in names:
+        if (source / name).exists():
+            shutil.copytree(source / name, target / name, symlinks=True)
 
 
 class Writer(threading.Thread):
@@ -31,7 +44,6 @@ class Writer(threading.Thread):
         self.client = room.launch(machine, room.system.clients[machine.index])
         self.acknowledged = []
         self.last_answer = ""
-        self.is_paused = False
         self.start()
 
     def type(self, line):
@@ -45,7 +57,7 @@ class Writer(threading.Thread):
         with contextlib.suppress(OSError, ValueError):  # the room has closed the pipes
             while self.client.poll() is None:
                 time.sleep(0.25)
-                if self.is_paused:
+                if self.room.is_idle:
                     continue
                 if not has_written:
                     for line in system.greeting:
@@ -72,11 +84,14 @@ class Room(contextlib.ExitStack):
         self.exports = dict(system.exports)
         self.new_addresses = {}  # they replace the page's addresses in commands and settings
         self.numbers = itertools.count(1)
+        self.spare_numbers = itertools.count(100)  # for the addresses of further machines
         self.acknowledged = []
         self.logs = {}  # the command line of each member that ever ran, by the path of its log
         self.broker = None
         self.last_stop = 0  # the number of the next word when a machine was last stopped
+        self.foreign_writes = set()  # those of the group whose data a machine has got
         self.may_have_foreign_data = False
+        self.is_idle = False
         self.stage = "the start"  # for the message of a failure
         self.checked = {}  # the sizes of the logs at the last check
 
@@ -98,6 +113,13 @@ class Room(contextlib.ExitStack):
 
     def others(self, machine):
         return [each for each in self.machines if each is not machine]
+
+    @contextlib.contextmanager
+    def idle(self):
+        """No client begins a write during the `with` block."""
+        was_idle, self.is_idle = self.is_idle, True
+        yield
+        self.is_idle = was_idle
 
     # ---- processes ----
 
@@ -121,26 +143,56 @@ class Room(contextlib.ExitStack):
             self.exports["AMQP_URL"] = self.broker.stdout.readline().strip().removeprefix("AMQP_URL=")
             assert self.exports["AMQP_URL"].startswith("amqp://ordem:"), self.exports
 
-    def start(self, *machines, order=iter):
-        """Starts the members one after the other, as people do, and then the clients."""
-        for machine in machines:
-            for line in order(self.system.members[machine.index]):
+    def start_members(self, machine, order=iter):
+        """Starts the missing members one after the other, as people do."""
+        running = [self.logs[member.log] for member in machine.members if member.poll() is None]
+        for line in order(self.system.members[machine.index]):
+            if line not in running:
                 member = self.launch(machine, line)
                 machine.members.append(member)
                 self.logs[member.log] = line
                 wait_until(lambda: has_started(member), f"the start of {line}")
+
+    def start(self, *machines, order=iter):
+        """Starts the members, and then the clients."""
+        for machine in machines:
+            self.start_members(machine, order)
         for machine in machines:
             machine.writer = Writer(self, machine)
 
-    def stop(self, machine):
-        """Kills the machine's members and its client. RabbitMQ keeps running."""
+    def stop(self, machine, survivor=None):
+        """Kills the machine's members and its client. RabbitMQ and the `survivor` keep running."""
         if machine.writer:
             machine.writer.stop()
         for member in machine.members:
-            member.kill()
-            member.wait()
-        machine.members, machine.writer = [], None
+            if member is not survivor:
+                member.kill()
+                member.wait()
+        machine.members = [member for member in machine.members if member is survivor]
+        machine.writer = None
         self.last_stop = next(self.numbers)
+
+    def last_member(self, machine):
+        """The process of the machine's last command: a replica, a proposer or a server."""
+        line = self.system.members[machine.index][-1]
+        return next(member for member in reversed(machine.members) if self.logs[member.log] == line)
+
+    @contextlib.contextmanager
+    def members_paused(self, machine):
+        for member in machine.members:
+            member.send_signal(signal.SIGSTOP)
+        yield
+        for member in machine.members:
+            member.send_signal(signal.SIGCONT)
+
+    def add_namesake(self, machine):
+        """Returns a new machine that runs the same members as this one, without its data or a client."""
+        namesake = self.enter_context(Laptop(machine.switch, next(self.spare_numbers)))
+        namesake.index, namesake.members, namesake.writer = machine.index, [], None
+        self.callback(self.stop, namesake)
+        self.mount_volume(namesake)
+        self.start_members(namesake)
+        return namesake
 
     def write_burst(self, machine, count, clients=40):
         """Many clients write at full speed, until that many writes are acknowledged."""
@@ -173,12 +225,32 @@ class Room(contextlib.ExitStack):
         for name in DATA_FOLDERS:
             shutil.rmtree(machine.folder / name, ignore_errors=True)
 
+    def erase_data_of_stopped_members(self, machine):
+        """A shared volume stays."""
+        running = [self.logs[member.log] for member in machine.members]
+        kept = [machine.folder / data_folder_of(line) for line in running]
+        for name in DATA_FOLDERS:
+            for folder in (machine.folder / name).glob("*"):
+                if folder not in kept and not folder.is_symlink():
+                    shutil.rmtree(folder)
+
+    def back_up_data(self, machine):
+        """Copies the folders of a stopped machine, but not a shared volume. Returns the copy."""
+        backup = self.enter_context(scratch_folder())
+        copy_folders(DATA_FOLDERS, machine.folder, Path(backup))
+        return Path(backup)
+
+    def restore_data(self, machine, backup):
+        self.erase_data(machine)
+        copy_folders(DATA_FOLDERS, backup, machine.folder)
+
     def replace_data(self, machine, source):
         """Gives the machine a copy of the data of `source`, a machine of another room."""
         self.erase_data(machine)
-        for name in [self.system.shared_folder] if self.system.shared_folder else DATA_FOLDERS:
-            if (source.folder / name).exists():
-                shutil.copytree(source.folder / name, machine.folder / name, symlinks=True)
+        names = [self.system.shared_folder] if self.system.shared_folder else DATA_FOLDERS
+        copy_folders(names, source.folder, machine.folder)
+
+    # ---- logs ----
 
     def log_sizes(self):
         return {path: os.path.getsize(path) for path in self.logs}
