@@ -151,13 +151,17 @@ static const char *store_of(struct sim_process *node)
     return call->reply != NULL ? strstr(call->reply, "\"snapshot\"") : NULL;
 }
 
-bool clients_see_commands(struct sim_process *node, unsigned first)
+bool clients_see_commands(struct sim_process *node, unsigned first, bool only_published)
 {
     const char *store = store_of(node);
 
     for (unsigned i = first; store != NULL && i < sim.calls.submitted; i++) {
         const char *reply = clients.calls[i].reply;
         bool is_acknowledged = reply != NULL && strstr(reply, "\"ok\"") != NULL;
+        /* A restarted leader answers a retry from its log, even if it has never published that update. */
+        if (is_acknowledged && only_published && strstr(reply, "applied here already") != NULL) {
+            continue;
+        }
         /* The store is a string within the reply, so its quotes are escaped. */
         if (is_acknowledged && strstr(store, STRING_OF("x%u\\\"", i + 1)) == NULL) {
             return false;

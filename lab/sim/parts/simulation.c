@@ -457,7 +457,7 @@ static void wait_for_recovery(void)
 static bool has_reached_all(unsigned command)
 {
     for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
-        if (sim_runs(node) && !clients_see_commands(node, command)) {
+        if (sim_runs(node) && !clients_see_commands(node, command, false)) {
             return false;
         }
     }
@@ -533,7 +533,7 @@ static const char *check_limits(void)
     }
     for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
         bool can_tell = sim_runs(node) && !(scheduler.wiped_disk && node->misses_some);
-        if (can_tell && !sim.has_logged_loss && !clients_see_commands(node, 0)) {
+        if (can_tell && !sim.has_logged_loss && !clients_see_commands(node, 0, scheduler.wiped_disk)) {
             return N_("a node lacks an acknowledged command, and no process logs the loss");
         }
     }

@@ -173,8 +173,8 @@ void clients_drop(const struct sim_process *process);
 bool clients_see_equal_stores(void);
 
 /* Sends PRINT to a node. True if its store has all acknowledged commands from the one with index
- * `first` on. */
-bool clients_see_commands(struct sim_process *node, unsigned first);
+ * `first` on. `only_published` leaves out those that may have reached only the leader's disk. */
+bool clients_see_commands(struct sim_process *node, unsigned first, bool only_published);
 
 /* ---- inside.c ---- */
 
