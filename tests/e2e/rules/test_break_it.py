@@ -2,7 +2,7 @@
 """Tests each "To break it" comment at the head of a rule.
 
 A test makes the proposed change in a copy, runs the command that the comment names, and expects a
-violation."""
+violation. The edits in docs/recovery.md are tested in the same way."""
 
 import contextlib
 import glob
@@ -11,6 +11,7 @@ import os
 import re
 import sys
 
+from edits import apply_edits
 from ordem import ROOT
 from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, READER, broken_source, source_of
 from rabbitmq import shared_broker
@@ -28,6 +29,9 @@ VIOLATED = {
     "parte4-leader/order.c": "gap_free_seq",
 }
 
+# In docs/recovery.md: a file, its old and its new line, a command, and words of its output.
+EXPERIMENT = re.compile(r"```diff\n--- (.*)\n-(.*)\n(?:\+(.*)\n)?```\n\n```sh\n(.*)\n```\n\n```text\n(.*)\n")
+
 
 def advice_in(path):
     """Returns the text after "To break it" in the head comment of a rule, as one line."""
@@ -37,8 +41,8 @@ def advice_in(path):
 
 
 @contextlib.contextmanager
-def broken_copy(path):
-    """Yields a copy of the repository as it is built here, with the proposed change in this rule."""
+def broken_copy(path, text=None):
+    """Yields a copy of the repository as it is built here, with the proposed change in this file, or this text."""
     with copied_repository() as folder:
         # The copy consists of links. A write through one of them would change the original.
         stem = path.removesuffix(".c")
@@ -46,7 +50,7 @@ def broken_copy(path):
             os.remove(os.path.join(folder, link))
 
         with open(os.path.join(folder, path), "w", encoding="utf-8") as source:
-            source.write(broken_source(path))
+            source.write(text or broken_source(path))
         yield folder
 
 
@@ -103,6 +107,32 @@ def long_the_test_of_the_reader_finds_its_proposed_bug():
     with broken_copy(READER) as folder:
         status, output = type_in(folder, f"make {test} && env -u ORDEM_TESTS {test}")
     assert status != 0 and "a post is missing" in output, output[-2000:]
+
+
+def experiments_of_recovery():
+    page = source_of("docs/recovery.md")
+    experiments = EXPERIMENT.findall(page)
+    assert len(experiments) == page.count("```diff") > 0
+    return [
+        (path, apply_edits(source_of(path), [(old, new)]), *rest) for path, old, new, *rest in experiments
+    ]
+
+
+def test_the_page_on_recovery_fits_the_code():
+    assert experiments_of_recovery()
+    for name, path in re.findall(r"\[`(\w+)`\]\(\.\./(.*?)\)", source_of("docs/recovery.md")):
+        assert name in source_of(path), (name, path)
+
+
+def long_each_mechanism_of_recovery_is_needed():
+    wrong = []
+    for path, text, command, expected in experiments_of_recovery():
+        with broken_copy(path, text) as folder:
+            line = f"unset ORDEM_LONG ORDEM_TESTS ONLY; {command}"
+            status, output = type_in(folder, line, AMQP_URL=shared_broker().url)
+        if status == 0 or expected not in output:
+            wrong.append((path, command, expected, output[-1500:]))
+    assert not wrong, wrong
 
 
 # No sanitizer: it finds nothing in a rule that is wrong on purpose.
