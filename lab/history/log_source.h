@@ -27,6 +27,7 @@ struct log_sources {
     struct name_place node_place;  /* where the lines that a pattern reads name their node */
     unsigned partial_groups;       /* groups of the patterns that cannot identify commands */
     bool skips_sends;              /* only the deliveries tell the commands apart */
+    size_t cut_width;              /* see log_line_reader */
     bool has_requests;             /* `request` and `leave` are about a critical section */
 };
 

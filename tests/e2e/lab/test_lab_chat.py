@@ -6,9 +6,13 @@ import glob
 import json
 import sys
 from collections import Counter
+from pathlib import Path
 
+from chat import Chat
+from chat_prompt import typed
 from lab_runs import Run
-from ordem import expect_usage_error, lab
+from logs import read_log
+from ordem import expect_usage_error, lab, scratch_folder, wait_until
 from tap import main
 
 USERS = ["--rate", "20", "--ops", "240"]  # three clients write for four seconds
@@ -148,6 +152,16 @@ def test_a_process_that_only_forwards_messages_cannot_be_cut_off():
         brokers = ["--brokers", "3"] if target == "broker1" else []
         arguments = ["run", part, *brokers, "--partition", f"{target}@1s-2s"]
         expect_usage_error(arguments, f"--partition: {named} only forwards")
+
+
+def test_typed_writes_are_logged_without_private_texts():
+    with scratch_folder() as folder, Chat(servers=1, LAB_GROUP_DIR=folder) as chat:
+        lines = ["login ana", "create sala", "pub sala bom-dia", "msg ana segredo"]
+        assert typed(chat, *lines, LAB_GROUP_DIR=folder)[1] == 0
+        log = Path(folder, "log.jsonl")
+        wait_until(lambda: len(read_log(log, "reply")) >= len(lines), "the server's replies")
+        assert [event["status"] for event in read_log(log, "complete")] == ["ok"] * 3
+        assert "bom-dia" in log.read_text() and "segredo" not in log.read_text()
 
 
 if __name__ == "__main__":

@@ -76,6 +76,7 @@ def screen_of(orders, keys):
         for letter in LETTERS
     }
     lines = [(node, "start", {"part": "parte1"}) for node in orders]
+    lines += [(node, "ready", {}) for node in orders]
     for letter, fields in sets.items():
         lines += [(f"client-{letter}", "start", {"role": "client"}), (f"client-{letter}", "send", fields)]
     for node, order in orders.items():

@@ -87,6 +87,15 @@ def long_another_proposer_takes_over_when_the_leader_is_killed():
         assert run.judgement["clients"]["longest_silence_us"] > 0
 
 
+def test_two_kills_of_the_leader_hit_two_leaders_in_turn():
+    kills = "--ops 30 --kill leader@10ms --kill leader@20ms".split()
+    with Run("paxos", *kills) as run:
+        assert len({target for _, target in run.planned()}) == 2, run.planned()
+    # The second kill has to wait for the restart of the only proposer.
+    with Run("paxos", *kills, "--proposers", "1", "--restart-after", "100ms") as run:
+        assert [action for action, _ in run.planned()] == ["kill", "restart"] * 2, run.planned()
+
+
 def long_a_leader_with_a_minority_is_replaced():
     with Run("paxos", *USERS, "--partition", "leader,acceptor-1@800ms-4s") as run:
         expect_all_holds(run)

@@ -360,6 +360,13 @@ def test_leader_names_the_place_for_writes_as_in_a_scene():
         expect(play, "leader SET x 1", "parte1 has no leader")
 
 
+def test_followers_have_the_names_of_the_compose_file():
+    with playing("parte4", AMQP_URL=shared_broker().url) as play:
+        expect(play, "follower2 SET x 1", "node3: error")
+        expect(play, "kill follower1", "lab: kill node2")
+        expect(play, "kill follower3", 'there is no member "follower3"')
+
+
 def long_a_follower_names_the_way_to_the_leader():
     with playing("parte4", AMQP_URL=shared_broker().url) as play:
         address = expect(play, "members", r"(?m)^node1 +(\S+:\d+) +leader$")[1]

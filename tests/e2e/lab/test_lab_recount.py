@@ -121,7 +121,9 @@ class Recount:
 
 def recount(part, faults):
     """Returns the run's JSON."""
-    arguments = f"--ops {PLANNED} --rate 20 --timeout 500ms {faults}"
+    arguments = f"--ops {PLANNED} --rate 20 {faults}"
+    if part != "parte1":
+        arguments += " --timeout 500ms"
     print(f"# lab run {part} {arguments}", flush=True)
     broker = {"AMQP_URL": shared_broker().url} if part in ("parte2", "parte3", "parte4") else {}
     with Run(part, *arguments.split(), **broker) as run:
