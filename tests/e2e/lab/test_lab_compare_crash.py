@@ -149,14 +149,14 @@ def test_a_crash_and_a_state_that_covers_it_keep_every_promise():
         found = [(i["event"], i["target"]) for i in judgement["interventions"]]
         assert found == [("kill", "node3"), ("restart", "node3")]
 
-        # The longest silence lasts from the kill to the answer to command 4.
+        # The longest silence lasts from client2's only answer to the answer to command 5.
         assert judgement["clients"] == {
             "operations": 7,
             "ok": 7,
             "error": 0,
             "unknown": 0,
             "latency_us": {"p50": 3000, "p99": 6000},
-            "longest_silence_us": 7000,
+            "longest_silence_us": 12000,
         }
 
         text = lab("compare", run.folder)[1]
