@@ -223,6 +223,7 @@ static int answer_request(struct reference_process *reference, const struct chat
         return answer_rank(reference, request->user, answer, error);
     case SERVICE_LIST:
         answer_list(&reference->rule, &answer->list);
+        answer->timeout_ms = (int64_t)reference_list_timeout(&reference->rule);
         return 0;
     case SERVICE_HEARTBEAT:
         if (!reference_heartbeat(&reference->rule, request->user)) {

@@ -112,19 +112,6 @@ static void on_paxos_answer(struct http_call *call, const struct http_response *
     }
 }
 
-static bool is_temporary(struct text reason)
-{
-    static const char *const reasons[] = {CHAT_NO_PRIMARY, CHAT_NO_ANSWER, CHAT_READS_FILES, CHAT_NO_MAJORITY,
-                                          CHAT_NO_SERVER};
-
-    for (size_t i = 0; i < COUNT_OF(reasons); i++) {
-        if (text_is(reason, reasons[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void on_chat_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct users *users = container_of(socket, struct users, chat);
@@ -132,7 +119,7 @@ static void on_chat_answer(struct zmq_socket *socket, const struct text *frames,
     int code = chat_message_decode(&answer, CHAT_ANSWER, frames[count - 1], CHAT_MESSAGE_MAX, NULL);
     struct text reason = refusal_reason(&answer);
 
-    bool is_final = code == 0 && !is_temporary(reason);
+    bool is_final = code == 0 && !refusal_is_temporary(&answer);
     for (size_t i = 0; is_final && i < users->count; i++) {
         struct user_request *request = users->requests[i];
         if (request->status == NULL && text_is(answer.request_id, request->invocation.uuid.text)) {

@@ -145,9 +145,8 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         return; /* a late answer */
     }
     uint64_t now_ms = clock_monotonic_ms();
-    bool during_takeover =
-        received->status == STATUS_ERROR && text_is(refusal_reason(received), CHAT_NO_PRIMARY);
-    if (during_takeover && now_ms < session->give_up_at_ms) {
+    /* The last refusal is the answer, so that the user learns its reason. */
+    if (refusal_is_temporary(received) && now_ms + 2 * WAIT_FOR_PRIMARY_MS < session->give_up_at_ms) {
         session->retry_at_ms = now_ms + WAIT_FOR_PRIMARY_MS;
         return;
     }

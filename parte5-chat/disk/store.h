@@ -5,6 +5,7 @@
  *     publications.json
  *     messages.json
  *     epoch.json         {"epoch":65}                                         replaced as a whole
+ *     idle.json          {"type":"reign","body":"server2","seq":9,…}          the same; it may be missing
  *
  * A change is appended to the file of its type. All changes of one turn of the loop are flushed together
  * (group commit).
@@ -56,6 +57,8 @@ struct chat_store {
     int64_t flushed;                        /* seq of the last change on disk */
     int64_t promised;                       /* the epoch on disk */
     int64_t promise;                        /* the epoch for the next commit */
+    struct change *idle_set;                /* that on disk (replication_idle.c); a reference, or NULL */
+    struct change *next_idle_set;           /* that for the next commit; the same */
 };
 
 /* Opens the files and loads them into the empty `chat`. The caller may have set on_progress. ERROR_FILE names
@@ -63,15 +66,16 @@ struct chat_store {
 int store_open(struct chat_store *store, const char *folder, const char *const names[STORE_FILES],
                struct log *log, struct chat *chat, struct error *error);
 
-/* Queue a change or a promised epoch for the next commit. */
+/* Queue a change, a promised epoch or an idle set for the next commit. */
 void store_record(struct chat_store *store, const struct change *change);
 void store_promise(struct chat_store *store, int64_t epoch);
+void store_idle_set(struct chat_store *store, struct change *set);
 
 /* Marks `gone`, the changes after `seq`, for the next commit to set aside.
  * Returns their folder, or "" if none was on disk. */
 const char *store_cut(struct chat_store *store, int64_t seq, const struct change_list *gone);
 
-/* Returns true if the last promise is on disk. */
+/* Returns true if the last promise and the last idle set are on disk. */
 bool store_has_promised(const struct chat_store *store);
 
 bool store_is_dirty(const struct chat_store *store);

@@ -65,7 +65,8 @@ struct notice {
     uint64_t servers; /* NOTICE_LIST: the set of live servers */
     uint64_t
         swapped; /* NOTICE_LIST: those whose ranks compare to the receiver's otherwise than their numbers */
-    struct lock lock; /* NOTICE_LOCK: the content of the file */
+    struct lock lock;    /* NOTICE_LOCK: the content of the file */
+    uint64_t timeout_ms; /* NOTICE_LIST: all on the list were alive within this time; 0 if that is unknown */
 };
 
 enum coordination_type {

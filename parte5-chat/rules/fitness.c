@@ -2,23 +2,32 @@
  *
  * The rule: a server stands back while others can do its work better. If it has lost the broker and a peer
  * has not, it does not lead. If it is cut off from a live primary, it does not answer clients. If it is cut
- * off from a live majority that it needs, it does neither.
+ * off from the live servers that it needs, it does neither.
  *
  * It guarantees: such a server does not block all writes, or answer reads with stale data, for long.
  *
- * It needs the reference server to tell a lost link from a crash. */
+ * It needs the reference server to tell a lost link from a crash: a silent peer is alive if it stays on the
+ * list for longer than a dead one can. */
 #include "parte5-chat/rules/fitness.h"
 
 #include <sys/param.h>
+
+/* Assumed for a reference server that does not report its timeout: three heartbeats of 15 seconds. */
+#define UNKNOWN_LIST_TIMEOUT_MS 45000
 
 bool fitness_may_lead(const struct fitness *fitness)
 {
     return fitness->verdict != FITNESS_NO_BROKER && fitness->verdict != FITNESS_NO_MAJORITY;
 }
 
+static bool is_cut_off(enum fitness_verdict verdict)
+{
+    return verdict == FITNESS_NO_PRIMARY || verdict == FITNESS_NO_MAJORITY;
+}
+
 bool fitness_may_answer(const struct fitness *fitness)
 {
-    return fitness->verdict != FITNESS_NO_PRIMARY && fitness->verdict != FITNESS_NO_MAJORITY;
+    return !is_cut_off(fitness->verdict);
 }
 
 bool fitness_hear(struct fitness *fitness, const struct notice *notice)
@@ -26,6 +35,7 @@ bool fitness_hear(struct fitness *fitness, const struct notice *notice)
     if (notice->type == NOTICE_LIST) {
         fitness->alive = notice->servers;
         fitness->stronger = (SERVER_BIT(fitness->options.self) - 1) ^ notice->swapped;
+        fitness->list_timeout_ms = notice->timeout_ms > 0 ? notice->timeout_ms : UNKNOWN_LIST_TIMEOUT_MS;
         fitness->list_age_ms = 0;
     }
     return fitness_may_lead(fitness) || notice->type != NOTICE_ELECTION;
@@ -38,8 +48,11 @@ static enum fitness_verdict judge_links(const struct fitness *fitness, const str
     bool has_primary = (links->in_touch | self) & SERVER_BIT(links->primary);
     bool misses_stronger = fitness->unreachable & fitness->stronger;
     bool misses_majority = 2 * (unsigned)__builtin_popcountll(fitness->unreachable) > options->servers;
+    /* Such a server would win the election against a weaker one, and never finish its takeover. */
+    bool blocks_weaker =
+        !links->is_in_sync && links->in_touch == 0 && (fitness->unreachable & ~fitness->stronger);
 
-    if (!has_primary && options->majority && misses_majority) {
+    if (!has_primary && (options->majority ? misses_majority : blocks_weaker)) {
         return FITNESS_NO_MAJORITY;
     }
     if (!has_primary && misses_stronger) {
@@ -51,11 +64,22 @@ static enum fitness_verdict judge_links(const struct fitness *fitness, const str
     return FITNESS_FIT;
 }
 
+/* Returns how long a suspicion must last. A crashed server has left the list by then. */
+static uint64_t patience_ms(const struct fitness *fitness)
+{
+    uint64_t timeout_ms = fitness->options.timeout_ms;
+
+    if (fitness->suspicion != FITNESS_NO_BROKER) {
+        timeout_ms = MAX(timeout_ms, fitness->list_timeout_ms);
+    }
+    return timeout_ms + timeout_ms / 2;
+}
+
 void fitness_tick(struct fitness *fitness, const struct fitness_links *links, uint64_t now_ms)
 {
     uint64_t passed_ms = MIN(now_ms - fitness->last_tick_ms, TICK_MAX_MS);
     uint64_t timeout_ms = fitness->options.timeout_ms;
-    uint64_t patience_ms = timeout_ms + timeout_ms / 2; /* a crashed server has left the list by then */
+    uint64_t was_unreachable = fitness->unreachable;
 
     fitness->last_tick_ms = now_ms;
     fitness->list_age_ms += passed_ms;
@@ -65,10 +89,19 @@ void fitness_tick(struct fitness *fitness, const struct fitness_links *links, ui
     fitness->unreachable = fitness->alive & ~links->in_touch & ~SERVER_BIT(fitness->options.self);
 
     enum fitness_verdict verdict = judge_links(fitness, links);
-    if (verdict != fitness->suspicion) {
+    bool has_new_suspect = fitness->verdict == FITNESS_FIT && (fitness->unreachable & ~was_unreachable) != 0;
+    if (is_cut_off(fitness->verdict) && is_cut_off(verdict)) {
+        fitness->verdict = fitness->suspicion = verdict;
+    } else if (verdict != fitness->suspicion || has_new_suspect) {
         fitness->suspicion = verdict;
         fitness->suspected_ms = 0;
+        fitness->verdict = FITNESS_FIT;
     }
-    fitness->suspected_ms += passed_ms;
-    fitness->verdict = fitness->suspected_ms >= patience_ms ? verdict : FITNESS_FIT;
+    if (verdict == FITNESS_NO_BROKER ||
+        fitness->list_age_ms < timeout_ms / 3) { /* an old list proves nothing */
+        fitness->suspected_ms += passed_ms;
+    }
+    if (fitness->suspected_ms >= patience_ms(fitness)) {
+        fitness->verdict = verdict;
+    }
 }

@@ -8,7 +8,7 @@ enum fitness_verdict {
     FITNESS_FIT,
     FITNESS_NO_BROKER,   /* this server has lost the broker, and a peer has not */
     FITNESS_NO_PRIMARY,  /* it is cut off from a stronger live server, and follows no primary */
-    FITNESS_NO_MAJORITY, /* it is cut off from a live majority, with QUORUM=majority */
+    FITNESS_NO_MAJORITY, /* it is cut off from the live servers that a takeover needs */
 };
 
 struct fitness_options {
@@ -23,6 +23,7 @@ struct fitness_links {
     uint64_t in_touch;    /* the set of peers with which messages flow in both directions */
     uint64_t with_broker; /* the set of servers, including this one, that are connected to the broker */
     unsigned primary;     /* this server if it accepts writes; else the one that pings it, or NO_SERVER */
+    bool is_in_sync;      /* this server could take over alone */
 };
 
 /* Initialise with the options, and zeros. */
@@ -33,6 +34,7 @@ struct fitness {
 
     uint64_t alive, stronger; /* sets of servers, by the reference server's last list */
     uint64_t list_age_ms;
+    uint64_t list_timeout_ms;       /* how long a dead server may stay on the list */
     enum fitness_verdict suspicion; /* it becomes the verdict if it lasts */
     uint64_t suspected_ms;
     uint64_t last_tick_ms;

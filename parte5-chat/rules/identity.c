@@ -2,7 +2,7 @@
  *
  * The rule: the first change of a log holds a random id, like the cluster id of etcd. A server ignores peers
  * with another id. The chat that is already being served prevails, then the one on more servers, and then
- * that of the lowest number. The servers of the other chat stop.
+ * that of the lowest number. The servers of the other chat wait, and stop once the winner is being served.
  *
  * It guarantees: the logs of two chats never mix, although they use the same seqs and epochs.
  *

@@ -20,7 +20,8 @@
 
 void reference_init(struct reference *reference, uint64_t timeout_ms, uint64_t now_ms)
 {
-    *reference = (struct reference){.timeout_ms = timeout_ms, .last_tick_ms = now_ms};
+    *reference =
+        (struct reference){.timeout_ms = timeout_ms, .last_tick_ms = now_ms, .presuming_ms = timeout_ms};
 }
 
 struct text reference_name(const struct reference *reference, unsigned number)
@@ -84,6 +85,7 @@ void reference_tick(struct reference *reference, uint64_t now_ms)
     uint64_t passed = MIN(now_ms - reference->last_tick_ms, TICK_MAX_MS);
 
     reference->last_tick_ms = now_ms;
+    reference->presuming_ms -= MIN(passed, reference->presuming_ms);
     for (unsigned i = 0; i < reference->count; i++) {
         reference->servers[i].quiet_ms += passed;
     }

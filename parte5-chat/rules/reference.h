@@ -18,6 +18,7 @@ struct reference {
     bool demotes; /* RETURNING_RANK=new; the caller sets it after reference_init */
     int64_t last_rank;
     uint64_t last_tick_ms;
+    uint64_t presuming_ms; /* after the start: how long a server stays listed without any heartbeat */
 };
 
 void reference_init(struct reference *reference, uint64_t timeout_ms, uint64_t now_ms);
@@ -34,6 +35,12 @@ void reference_tick(struct reference *reference, uint64_t now_ms);
 
 /* Returns the set of the live servers' numbers. */
 uint64_t reference_list(const struct reference *reference);
+
+/* Returns the time within which each listed server has sent a heartbeat, or 0 if some may have sent none. */
+static inline uint64_t reference_list_timeout(const struct reference *reference)
+{
+    return reference->presuming_ms == 0 ? reference->timeout_ms : 0;
+}
 
 /* Returns the name for a number, or an empty text if the number is unknown. The name is not copied. */
 struct text reference_name(const struct reference *reference, unsigned number);

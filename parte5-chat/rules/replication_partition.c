@@ -2,14 +2,14 @@
  * writes when it returns?
  *
  * The rule has two parts. If a server has not answered the takeover, the new primary is *idle*: its epoch
- * enters the log only with the first write of a client. Until then, its log cannot displace another. And a
- * server that has lost the broker may be the isolated one. A client may reach it before its peers do, so it
- * accepts no write without them until they have had time to reconnect.
+ * enters the log only with the first write of a client. Until then, its log cannot displace another (see also
+ * replication_idle.c). And a server that has lost the broker may be the isolated one. A client may reach it
+ * before its peers do, so it accepts no write without them until they have had time to reconnect.
  *
  * It guarantees: an acknowledged write is lost only if clients wrote on both sides of a partition.
  *
- * The cost: writes resume `reconnect_ms` later if the broker and a server die together. And an idle primary
- * that restarts waits for the missing server, which may have acknowledged writes meanwhile. */
+ * The cost: if a server dies while the broker is down, its successor leads only `reconnect_ms` after the
+ * broker is back. */
 #include "parte5-chat/rules/replication_parts.h"
 
 /* The next takeover needs a new epoch: within one, the backups rely on a log that only grows. */

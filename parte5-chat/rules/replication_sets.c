@@ -4,7 +4,8 @@
  * when it takes over, drops a backup or takes one back. It acknowledges nothing until all members of the new
  * set have flushed that change. A restarted server leads only after every member of the last known set has
  * answered (Skeen 1985, "Determining the last process to fail"). A server that stayed in sync until its
- * primary died has all acknowledged changes, so its answer alone is enough.
+ * primary died has all acknowledged changes, so its answer alone is enough: it *vouches*. Until a client
+ * writes, a new set may be stored beside the log (replication_idle.c).
  *
  * It guarantees: no acknowledged write is lost, in whatever order servers die and return, and however late
  * they answer.
@@ -22,14 +23,6 @@
 
 /* ---- a set as a text: "server1,server3" ---- */
 
-static void add_name(struct buffer *names, struct text name, const char *between)
-{
-    if (names->length > 0) {
-        buffer_add_string(names, between);
-    }
-    buffer_add_text(names, name);
-}
-
 static bool has_name(struct text set, struct text wanted)
 {
     while (set.length > 0) {
@@ -40,54 +33,35 @@ static bool has_name(struct text set, struct text wanted)
     return false;
 }
 
-static uint64_t all_servers(const struct replication *replication)
-{
-    return replication->options.peers | SERVER_BIT(replication->options.self);
-}
-
-static unsigned find_server(const struct replication *replication, struct text name)
-{
-    for (unsigned server = 1; server <= SERVERS_MAX; server++) {
-        if ((all_servers(replication) & SERVER_BIT(server)) &&
-            text_equal(replication->options.names[server], name)) {
-            return server;
-        }
-    }
-    return NO_SERVER;
-}
-
 void replication_add_names(const struct replication *replication, uint64_t servers, const char *between,
                            struct buffer *names)
 {
     for (unsigned server = 1; server <= SERVERS_MAX && !uses_volume(replication); server++) {
         if (servers & SERVER_BIT(server)) {
-            add_name(names, replication->options.names[server], between);
+            buffer_add_string(names, names->length > 0 ? between : "");
+            buffer_add_text(names, replication->options.names[server]);
         }
     }
 }
 
-/* ---- the last set in the log ---- */
+/* ---- the last set ---- */
 
-/* If the log has no set (a new chat, or data of an earlier version), any server may have been in sync. */
 uint64_t replication_last_set(const struct replication *replication, struct buffer *unknown)
 {
-    const struct change *reign = replication->chat->reign;
-    struct text set = reign != NULL ? reign->body : (struct text){0};
-    uint64_t servers = 0;
+    uint64_t idle = replication_idle_servers(replication);
 
-    if (set.length == 0 || !uses_in_sync_sets(replication)) {
-        return all_servers(replication);
+    if (replication_idle_set_follows_log(replication)) {
+        return idle;
     }
-    while (set.length > 0) {
-        struct text name = text_take(&set, ',');
-        unsigned server = find_server(replication, name);
-        if (server != NO_SERVER) {
-            servers |= SERVER_BIT(server);
-        } else if (unknown != NULL) {
-            add_name(unknown, name, ", ");
-        }
-    }
-    return servers;
+    return idle | replication_set_of(replication, replication->chat->reign, unknown);
+}
+
+/* A server that the log has dropped may not know it, so its word does not count. */
+static uint64_t credible_servers(const struct replication *replication)
+{
+    uint64_t logged = replication_set_of(replication, replication->chat->reign, NULL);
+
+    return logged | (replication_idle_set_follows_log(replication) ? replication->idle_set.servers : 0);
 }
 
 static uint64_t present_servers(const struct replication *replication)
@@ -97,7 +71,7 @@ static uint64_t present_servers(const struct replication *replication)
 
 bool replication_is_enough(const struct replication *replication, uint64_t servers)
 {
-    int all = __builtin_popcountll(all_servers(replication));
+    int all = __builtin_popcountll(replication_servers(replication));
 
     if (replication->options.majority) {
         return 2 * __builtin_popcountll(servers) > all;
@@ -115,7 +89,7 @@ bool replication_has_all(const struct replication *replication)
     if (!uses_in_sync_sets(replication) || replication->gives_up) {
         return true;
     }
-    return (replication_last_set(replication, NULL) & (replication->vouching | self)) != 0 ||
+    return (credible_servers(replication) & (replication->vouching | self)) != 0 ||
            !replication_missing(replication, NULL);
 }
 

@@ -42,11 +42,6 @@ struct fitness_links server_describe_links(const struct server *server)
             links.with_broker |= SERVER_BIT(i);
         }
     }
-    if (replication_leads(&server->replication)) {
-        links.primary = server->self;
-    } else if (state->bully.coordinator_quiet_ms < state->timeout_ms / 2) {
-        links.primary = state->bully.coordinator;
-    }
     return links;
 }
 

@@ -161,7 +161,7 @@ void server_ask_reference(struct server *server)
                                      .user = text_of(server->process.id),
                                      .message = text_of(server->members.names)};
 
-    if (fitness_may_lead(&state->fitness)) {
+    if (candidacy_stage(&state->candidacy, server_rules_ms(server)) != CANDIDACY_WITHDRAWN) {
         server_send(server, &state->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
     }
     server_send(server, &state->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
@@ -170,9 +170,9 @@ void server_ask_reference(struct server *server)
 bool server_forward(struct server *server, const struct text *frames, size_t count)
 {
     const struct replicated_state *state = server->replicated;
-    unsigned to = state->bully.coordinator;
+    unsigned to = state->candidacy.bully.coordinator;
 
-    if (!server_is_peer(server, to) || state->bully.coordinator_quiet_ms >= state->timeout_ms ||
+    if (!server_is_peer(server, to) || state->candidacy.bully.coordinator_quiet_ms >= state->timeout_ms ||
         count + 4 > ZMQ_FRAMES_MAX) {
         return false;
     }
@@ -370,6 +370,7 @@ static void hear_reference(struct server *server, struct text bytes)
                !server_is_mute(server)) {
         struct notice notice =
             notice_from_list(&answer->list, state->names, server->members.count, server->self);
+        notice.timeout_ms = (uint64_t)answer->timeout_ms;
         server_hear_notice(server, &notice);
     }
 }

@@ -1,7 +1,7 @@
 /* COORDINATION=bully: when a running server stands back, and what it then logs.
  *
  *     its machine has lost its address       it acts as if it were paused (own_address.h)
- *     it holds the data of another chat      the same; after a while it exits (identity.c)
+ *     it holds the data of another chat      the same; it exits once the other chat is served (identity.c)
  *     it has lost the broker or its peers    it does not lead, or leaves the broker (fitness.c) */
 #include "parte5-chat/server/server_replicated.h"
 
@@ -24,7 +24,23 @@ static void update_identity(struct server *server)
     }
 }
 
-/* Returns true if the chat of a peer prevails. Servers that start a little later may still change that. */
+static void log_other_chat(struct server *server, unsigned peer)
+{
+    struct log *log = &server->process.log;
+
+    if (log_begin(log, LOG_WARNING, "elect")) {
+        log_string(log, "state", "waits");
+        log_string(log, "server", server->members.items[peer].name);
+        log_string(log, "reason", "holds another chat's data, and neither chat is served yet");
+        log_string(log, "message",
+                   "start the other servers, or let the one with the unwanted data start afresh: stop it, "
+                   "move its DATA_DIR away, and restart it");
+        log_end(log);
+    }
+}
+
+/* Returns true if the chat of a peer prevails. Until that chat is served, servers that start later may still
+ * change the choice, so this server only waits. */
 static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
 {
     struct replicated_state *state = server->replicated;
@@ -36,15 +52,21 @@ static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
         state->foreign_ms = 0;
         return false;
     }
+    uint64_t patience_ms = state->timeout_ms + state->patience_ms;
+    bool was_due = state->foreign_ms >= patience_ms;
+
     state->foreign_ms += passed_ms;
+    bool is_due = state->foreign_ms >= patience_ms;
     if (own->standing == STANDING_BLANK) {
         server_start_afresh(server);
-    } else if (state->foreign_ms >= state->timeout_ms + state->patience_ms) {
+    } else if (is_due && state->identities[winner].standing == STANDING_SERVED) {
         error_set(&error, ERROR_CONFIG,
                   "%.120s holds another chat's data. To join the chat of %s, start afresh: move that folder "
                   "away, and restart this server",
                   server->store.folder, server->members.items[winner].name);
         server_exit(server, &error);
+    } else if (is_due && !was_due) {
+        log_other_chat(server, winner);
     }
     return true;
 }
@@ -69,7 +91,7 @@ static void log_cut_off(struct server *server)
     const struct replicated_state *state = server->replicated;
 
     for (unsigned peer = 1; peer <= server->members.count; peer++) {
-        if (!(state->fitness.unreachable & SERVER_BIT(peer))) {
+        if (!(state->candidacy.fitness.unreachable & SERVER_BIT(peer))) {
             continue;
         }
         if (!state->links[peer].is_up) {
@@ -83,19 +105,22 @@ static void log_cut_off(struct server *server)
             "this server is cut off from live servers, so it stops answering clients");
 }
 
-static void check_fitness(struct server *server)
+void server_tick_candidacy(struct server *server, uint64_t now_ms, struct coordinations *out)
 {
-    struct replicated_state *state = server->replicated;
-    struct fitness_links links = server_describe_links(server);
-    enum fitness_verdict before = state->fitness.verdict;
+    struct candidacy *candidacy = &server->replicated->candidacy;
+    const struct fitness *fitness = &candidacy->fitness;
+    enum fitness_verdict before = fitness->verdict;
+    bool was_cut_off = !fitness_may_answer(fitness);
 
-    fitness_tick(&state->fitness, &links, server_rules_ms(server));
-    if (state->fitness.verdict == before) {
+    candidacy_tick(candidacy, server_describe_links(server), now_ms, out);
+    bool is_cut_off = !fitness_may_answer(fitness);
+    server_use_broker(server, !is_cut_off && has_met_peers(server));
+    if (fitness->verdict == before || (was_cut_off && is_cut_off)) {
         return;
     }
-    if (!fitness_may_answer(&state->fitness)) {
+    if (is_cut_off) {
         log_cut_off(server);
-    } else if (state->fitness.verdict == FITNESS_FIT) {
+    } else if (fitness->verdict == FITNESS_FIT) {
         log_say(&server->process.log, LOG_INFO, "connect", "this server resumes normal service");
     } else {
         server_log_no_broker(server);
@@ -116,17 +141,15 @@ bool server_check_presence(struct server *server, uint64_t passed_ms)
     if (broker->was_lost || broker->down_ms >= FIRST_CONNECT_MS) {
         replication_miss_broker(&server->replication);
     }
-    if (state->address.is_lost) {
-        server_use_broker(server, false);
-        return false;
+    bool is_present = !state->address.is_lost;
+    if (is_present) {
+        update_identity(server);
+        server_tick_links(server, passed_ms);
+        is_present = !yields_to_another_chat(server, passed_ms);
     }
-    update_identity(server);
-    server_tick_links(server, passed_ms);
-    if (yields_to_another_chat(server, passed_ms)) {
+    if (!is_present) {
         server_use_broker(server, false);
-        return false;
     }
-    check_fitness(server);
-    server_use_broker(server, fitness_may_answer(&state->fitness) && has_met_peers(server));
-    return true;
+    state->candidacy.is_disabled = !is_present || server_is_mute(server);
+    return is_present;
 }

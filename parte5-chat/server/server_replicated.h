@@ -9,8 +9,7 @@
 #define ORDEM_CHAT_SERVER_REPLICATED_H
 
 #include "common/net/own_address.h"
-#include "parte5-chat/rules/bully.h"
-#include "parte5-chat/rules/fitness.h"
+#include "parte5-chat/rules/candidacy.h"
 #include "parte5-chat/rules/identity.h"
 #include "parte5-chat/server/server.h"
 
@@ -45,8 +44,7 @@ struct replicated_state {
     struct text names[SERVERS_MAX + 1]; /* the members' names, by number */
     bool majority;                      /* QUORUM=majority */
     uint64_t timeout_ms, patience_ms;   /* HEARTBEAT_TIMEOUT_MS, REPLICATION_TIMEOUT_MS */
-    struct bully bully;
-    struct fitness fitness;
+    struct candidacy candidacy;
 
     struct zmq_socket reference; /* ZMQ_DEALER at the reference server: [][request] */
     uint64_t next_heartbeat_ms;
@@ -110,5 +108,8 @@ void server_start_afresh(struct server *server);
 
 /* See `check_presence` in struct server_mode. */
 bool server_check_presence(struct server *server, uint64_t passed_ms);
+
+/* Runs candidacy_tick, and joins or leaves the broker as the links require. */
+void server_tick_candidacy(struct server *server, uint64_t now_ms, struct coordinations *out);
 
 #endif

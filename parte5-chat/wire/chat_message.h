@@ -174,7 +174,9 @@ struct chat_message {
 
     int64_t to_rank; /* the server that the sender wants to reach */
     int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq, after_epoch; /* a note's fields */
-    bool counted, whole;
+    bool counted, whole, stores_idle;
+    int64_t idle_epoch, idle_seq, idle_set; /* the lowest bit of `idle_set` is the first server */
+    int64_t timeout_ms;                     /* of a list: see struct notice */
     struct change_list changes;
 
     struct text chat_id;      /* between servers; see identity.h */

@@ -20,6 +20,7 @@ const struct field chat_fields[FIELD_COUNT] = {
 #define ALWAYS       (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
 #define ALL_ANSWERS  (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
 #define NOTE         (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
+#define IDLE         (BIT(STORES_IDLE) | BIT(IDLE_EPOCH) | BIT(IDLE_SEQ) | BIT(IDLE_SET))
 #define NOTE_CHANGES (NOTE | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
 /* No receiver acts on a `timestamp`, or on the `coordinator` of an election. A chat without passwords ignores
@@ -101,7 +102,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
         return (struct service){"rank", .request = BIT(USER), .request_optional = BIT(MESSAGE),
                                 .answer = BIT(RANK)};
     case SERVICE_LIST:
-        return (struct service){"list", .answer = BIT(LIST)};
+        return (struct service){"list", .answer = BIT(LIST), .answer_optional = BIT(TIMEOUT)};
     case SERVICE_HEARTBEAT:
         return (struct service){"heartbeat", .request = BIT(USER), .request_optional = BIT(MESSAGE),
                                 .answer_optional =
@@ -131,10 +132,10 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
     case SERVICE_REPLICATE_CHANGES:
         return (struct service){"replicate_changes", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_ASK:
-        return (struct service){"replicate_ask", .request = NOTE};
+        return (struct service){"replicate_ask", .request = NOTE, .request_optional = IDLE};
     case SERVICE_REPLICATE_ANSWER:
         return (struct service){"replicate_answer", .request = NOTE,
-                                .request_optional = BIT(COUNTED) | BIT(COMMITTED)};
+                                .request_optional = BIT(COUNTED) | BIT(COMMITTED) | IDLE};
     case SERVICE_REPLICATE_FETCH:
         return (struct service){"replicate_fetch", .request = NOTE};
     case SERVICE_REPLICATE_ACK:
@@ -144,7 +145,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
         return (struct service){"replicate_refuse", .request = NOTE};
     case SERVICE_REPLICATE_PING:
         return (struct service){"replicate_ping", .request = NOTE | BIT(COMMITTED) | BIT(COUNTED),
-                                .request_optional = BIT(SAID)};
+                                .request_optional = BIT(SAID) | IDLE};
     case SERVICE_ERROR:
     case SERVICE_COUNT:
         break;

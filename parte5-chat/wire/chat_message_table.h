@@ -62,6 +62,11 @@ enum field_kind {
     X(COUNTED, "counted", FIELD_FLAG, counted, 0, 0)                                                         \
     X(WHOLE, "whole", FIELD_FLAG, whole, 0, 0)                                                               \
     X(CHANGES, "changes", FIELD_CHANGES, changes, 0, REPLICATION_CHANGES_MAX)                                \
+    X(STORES_IDLE, "stores_idle", FIELD_FLAG, stores_idle, 0, 0)                                             \
+    X(IDLE_EPOCH, "idle_epoch", FIELD_NUMBER, idle_epoch, 0, EPOCH_MAX)                                      \
+    X(IDLE_SEQ, "idle_seq", FIELD_NUMBER, idle_seq, 0, INT64_MAX)                                            \
+    X(IDLE_SET, "idle_set", FIELD_NUMBER, idle_set, 0, INT64_MAX)                                            \
+    X(TIMEOUT, "list_timeout_ms", FIELD_NUMBER, timeout_ms, 0, INT32_MAX)                                    \
     X(CHAT_ID, "chat_id", FIELD_UUID, chat_id, 0, 0)                                                         \
     X(STANDING, "standing", FIELD_NUMBER, standing, 0, STANDING_SERVED)                                      \
     X(HAS_BROKER, "has_broker", FIELD_FLAG, has_broker, 0, 0)                                                \

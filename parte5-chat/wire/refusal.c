@@ -81,6 +81,18 @@ bool refusal_is_outage(const struct chat_message *answer)
     return find_reason(outages, refusal_reason(answer)) != NULL;
 }
 
+bool refusal_is_temporary(const struct chat_message *answer)
+{
+    static const char *const reasons[] = {CHAT_NO_PRIMARY, CHAT_NO_MAJORITY, CHAT_NO_SERVER, CHAT_NO_ANSWER};
+
+    for (size_t i = 0; i < COUNT_OF(reasons) && answer->status == STATUS_ERROR; i++) {
+        if (text_is(refusal_reason(answer), reasons[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool refusal_is_possibly_done(const struct chat_message *answer)
 {
     if (answer->outcome.length > 0) {

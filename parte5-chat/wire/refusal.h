@@ -14,6 +14,10 @@ struct text refusal_reason(const struct chat_message *answer);
 /* True if the reason is a failure of the chat, and not a fault of the request. */
 bool refusal_is_outage(const struct chat_message *answer);
 
+/* True if the reason may end without an operator, or may not hold at the next server. Every client then
+ * retries until its own timeout. */
+bool refusal_is_temporary(const struct chat_message *answer);
+
 /* Adds `outcome` to the refusal of a write. `attempted`: a server may have received or stored the write
  * already. */
 void refusal_set_outcome(struct chat_message *answer, bool attempted);

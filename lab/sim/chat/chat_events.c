@@ -71,6 +71,7 @@ struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned t
     if (is_slow) {
         at_ms += random_below(&world->random, 3 * CHAT_LEASE_MS);
     }
+    at_ms += chat_is_server(to) ? world->servers[to].late_ms : 0;
     *last_ms = MAX(at_ms, *last_ms);
     struct chat_event *sent = chat_later(world, *last_ms - world->now_ms, event);
     sent->from = from;

@@ -40,18 +40,13 @@ struct fitness_links chat_describe_links(const struct chat_world *world, const s
             links.with_broker |= SERVER_BIT(i);
         }
     }
-    if (replication_leads(&server->replication)) {
-        links.primary = server->number;
-    } else if (server->bully.coordinator_quiet_ms < CHAT_TIMEOUT_MS / 2) {
-        links.primary = server->bully.coordinator;
-    }
     return links;
 }
 
 /* ---- faults ---- */
 
 /* Drops the messages from each process of one set to each process of another. */
-static void drop(struct chat_world *world, uint64_t senders, uint64_t receivers, uint64_t until_ms)
+void chat_drop(struct chat_world *world, uint64_t senders, uint64_t receivers, uint64_t until_ms)
 {
     for (unsigned from = 1; from <= CHAT_BROKER; from++) {
         for (unsigned to = 1; to <= CHAT_BROKER; to++) {
@@ -95,7 +90,7 @@ uint64_t chat_partition(struct chat_world *world)
     world->parted_ms = world->now_ms;
     world->away = away;
     if (world->options.partition == PARTITION_FIREWALL) { /* until the others use the return paths */
-        drop(world, all & ~away, away, world->now_ms + CHAT_OUTAGE_MS);
+        chat_drop(world, all & ~away, away, world->now_ms + CHAT_OUTAGE_MS);
         return length_ms;
     }
     for (unsigned i = 1; i <= world->options.servers; i++) {
@@ -114,11 +109,11 @@ void chat_lose_links(struct chat_world *world, uint64_t minority)
     uint64_t others = chat_all_servers(world) & ~minority;
 
     if (world->options.lasting == LASTING_NO_INPUT) {
-        drop(world, others, minority, FOREVER);
+        chat_drop(world, others, minority, FOREVER);
     } else if (world->options.lasting == LASTING_NO_OUTPUT) {
-        drop(world, minority, others, FOREVER);
+        chat_drop(world, minority, others, FOREVER);
     } else if (world->options.lasting == LASTING_NO_BROKER) {
-        drop(world, minority, SERVER_BIT(CHAT_BROKER), FOREVER);
-        drop(world, SERVER_BIT(CHAT_BROKER), minority, FOREVER);
+        chat_drop(world, minority, SERVER_BIT(CHAT_BROKER), FOREVER);
+        chat_drop(world, SERVER_BIT(CHAT_BROKER), minority, FOREVER);
     }
 }

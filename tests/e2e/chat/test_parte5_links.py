@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from chat import Chat
-from chat_steps import create_ana_and_geral, give_up, post, posts_in, texts
+from chat_steps import create_ana_and_geral, post, posts_in, texts
 from chat_volume import SharedChat
 from ordem import wait_until
 from ports import hold_port
@@ -51,20 +51,48 @@ def test_a_server_that_loses_the_broker_and_the_primary_leads_only_once_the_brok
         post(client, "afterwards")
 
 
-def test_a_survivor_that_restarts_waits_for_the_dead_primary_only_if_no_client_wrote():
+# ---- stops and starts while no client writes ----
+
+
+def wait_for_idle_set(chat, number, names):
+    path = folder_of(chat, number) / "idle.json"
+    wait_until(lambda: path.exists() and json.loads(path.read_text())["body"] == names, names)
+
+
+def test_a_survivor_that_restarts_leads_again_alone():
     with Chat(2) as chat, chat.client() as client:
         create_ana_and_geral(client)
         before = chat.same_data()
         chat.kill(1)
-        wait_until(lambda: chat.primary() == 2, "server2 leads")
+        wait_for_idle_set(chat, 2, "server2")
         restart(chat, 2)
-        wait_for_words(chat.servers[2], "elect", "give it up")
+        wait_for_words(chat.servers[2], "elect", "leads")
         assert chat.data(2) == before
-
-        wait_until(lambda: give_up(chat, "server1")[0] == 0, "server1 is given up")
         post(client, "alone")
-        restart(chat, 2)
-        post(client, "alone again")
+
+        chat.servers[2].stop()
+        (folder_of(chat, 2) / "idle.json").write_text('{"type":"reign"')
+        chat.start("server", NODE_ID="server2").expect_refusal("idle.json")
+
+
+def test_a_backup_that_has_returned_takes_over_and_the_others_then_wait_for_it():
+    with Chat() as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.kill(3)
+        post(client, "first")
+        chat.kill(1)
+        wait_for_idle_set(chat, 2, "server2")
+        chat.start_server(3)
+        wait_for_idle_set(chat, 3, "server2,server3")
+        chat.servers[2].kill()
+        post(client, "second")
+
+        chat.servers[3].kill()
+        chat.start_server(1)
+        chat.start_server(2)
+        wait_until(lambda: "server3" in json.dumps(client.ask("login", user="ana")), "a refusal")
+        chat.start_server(3)
+        assert posts_in(chat.same_data()) == ["first", "second"]
 
 
 # ---- closed ports ----
@@ -205,6 +233,22 @@ def test_a_backup_with_old_data_of_another_chat_stops_and_can_start_afresh():
     check_that_other_data_is_refused(3, is_old=True, QUORUM="majority")
 
 
+def test_a_server_exits_only_for_a_chat_that_is_served():
+    with Chat(QUORUM="majority") as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        post(client, "ours")
+        for server in chat.servers.values():
+            server.kill()
+        bring_other_data(chat, 1)
+        chat.start_server(1)
+        chat.start_server(2)
+        wait_for_words(chat.servers[2], "elect", "neither chat is served")
+
+        chat.start_server(3)
+        chat.servers[1].expect_refusal("holds another chat's data")
+        check_history(client, "ours")
+
+
 def test_a_server_joins_by_itself_if_its_other_chat_had_no_writes():
     with Chat(2) as chat, chat.client() as client:
         create_ana_and_geral(client)
@@ -227,6 +271,20 @@ def test_a_server_with_the_volume_of_another_chat_stops():
 
         chat.start_server(2, **theirs).expect_refusal("holds another chat's data")
         check_history(client, "ours")
+
+
+def test_a_server_that_waits_for_another_volume_does_not_displace_the_leader():
+    with SharedChat(2, start=1) as chat, chat.client() as client, SharedChat(2, start=0) as other:
+        create_ana_and_geral(client)
+        theirs = {"VOLUME_ID_DIR": f"{other.folder}/volume-id"}
+        other.start_server(2, **theirs).stop()
+        chat.servers[1].stop()
+        chat.restart_proxy()  # it now accepts the first id that it gets
+
+        chat.start_server(2, ready=False, **theirs)
+        wait_for_words(chat.servers[2], "elect", "another volume")
+        chat.start_server(1)
+        post(client, "ours")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,60 @@
+/* The question: which server may lead?
+ *
+ * The rule: one that passes three tests, in this order. It is able to serve (fitness.c). It has won the
+ * election (bully.c). It has taken over, and enough servers follow it (replication.c). candidacy_stage says
+ * how far a server has come. The real server and the simulation ask only this function.
+ *
+ * It guarantees: a server that fails the first test does not keep another from passing the second. */
+#include "parte5-chat/rules/candidacy.h"
+
+enum candidacy_stage candidacy_stage(const struct candidacy *candidacy, uint64_t now_ms)
+{
+    if (candidacy->is_disabled || !fitness_may_lead(&candidacy->fitness)) {
+        return CANDIDACY_WITHDRAWN;
+    }
+    if (!bully_may_serve(&candidacy->bully, now_ms)) {
+        return CANDIDACY_ELIGIBLE;
+    }
+    return replication_leads(candidacy->replication) ? CANDIDACY_LEADING : CANDIDACY_ELECTED;
+}
+
+/* Returns this server if it accepts writes; else the one that pings it, or NO_SERVER. */
+static unsigned known_primary(const struct candidacy *candidacy)
+{
+    const struct bully *bully = &candidacy->bully;
+
+    if (replication_leads(candidacy->replication)) {
+        return bully->options.self;
+    }
+    return bully->coordinator_quiet_ms < bully->options.timeout_ms / 2 ? bully->coordinator : NO_SERVER;
+}
+
+void candidacy_tick(struct candidacy *candidacy, struct fitness_links links, uint64_t now_ms,
+                    struct coordinations *out)
+{
+    struct replication *replication = candidacy->replication;
+
+    links.primary = known_primary(candidacy);
+    links.is_in_sync = replication->in_sync;
+    fitness_tick(&candidacy->fitness, &links, now_ms);
+
+    /* A stronger live server may be leading, and cannot tell this one that it has dropped it. */
+    if (candidacy->fitness.verdict == FITNESS_NO_PRIMARY) {
+        replication->in_sync = false;
+        replication->since_ms = now_ms;
+    }
+    /* The empty list keeps this server from starting an election. */
+    if (candidacy_stage(candidacy, now_ms) == CANDIDACY_WITHDRAWN) {
+        bully_leave(&candidacy->bully, now_ms, out);
+        bully_hear(&candidacy->bully, &(struct notice){.type = NOTICE_LIST}, now_ms, out);
+    }
+    bully_tick(&candidacy->bully, now_ms, out);
+}
+
+void candidacy_hear(struct candidacy *candidacy, const struct notice *notice, uint64_t now_ms,
+                    struct coordinations *out)
+{
+    if (fitness_hear(&candidacy->fitness, notice)) {
+        bully_hear(&candidacy->bully, notice, now_ms, out);
+    }
+}

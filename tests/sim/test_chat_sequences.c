@@ -1,0 +1,707 @@
+/* The specification of the replicated chat, checked over every short sequence of steps and over long walks.
+ *
+ * 1. An acknowledged write is lost only if clients wrote on both sides of a partition. With QUORUM=majority
+ * it is never lost.
+ * 2. A write succeeds as long as some server has always been running. After a total outage, it succeeds once
+ *    all servers are back that ran since the last write or change of primary. With QUORUM=majority, it
+ *    succeeds whenever a majority is running.
+ * 3. When nothing changes, elections stop.
+ *
+ * In promise 2, a server does not count as running while a fault separates it from the primary and its
+ * clients. After such a fault, the end of a total outage may need all servers. So may steps in quick
+ * succession.
+ *
+ * SIM_DEEPER=2 adds two steps to the sequences; each step also brings eight times as many walks. SIM_COUNT=1
+ * counts the failures instead of stopping at the first. SIM_SCOPE=3 runs one row of `scopes`. A failure
+ * prints the value of SIM_STEPS that repeats it. */
+#include "lab/sim/chat/chat_world.h"
+#include "tests/unit/unit.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define STEPS_MAX 32
+#define TIMINGS   40 /* the seeds under which one sequence is tried */
+
+/* ---- sequences ---- */
+
+enum step_kind {
+    STOP = '-',
+    START = '+',
+    WRITE = 'w',
+    WRITE_AND_STOP = 'x',
+
+    /* There is one of these faults at a time. */
+    ISOLATE = 'i',
+    ISOLATE_MACHINE = 'm',
+    CUT_PEERS = 'p',
+    CUT_REFERENCE = 'r',
+    SLOW_DOWN = 's',
+    STOP_BROKER = 'b',
+    HEAL = 'h',
+};
+
+/* A sentence that begins with a space is about the step's server. */
+static const char *const sentences[] = {
+    [STOP] = " stops",
+    [START] = " starts",
+    [WRITE] = "a client writes",
+    [WRITE_AND_STOP] = " gets a write, and stops before its copies arrive",
+    [ISOLATE] = " loses all its links",
+    [ISOLATE_MACHINE] = " is cut off, together with the broker and the reference server",
+    [CUT_PEERS] = " loses its peers",
+    [CUT_REFERENCE] = " loses its peers and the reference server",
+    [SLOW_DOWN] = " gets its messages later than its peers will wait",
+    [STOP_BROKER] = "the broker stops",
+    [HEAL] = "the fault ends",
+};
+
+#define UNTIL_TAKEOVER 9999 /* as a `wait_ms`: until the instant at which a server becomes the primary */
+
+struct step {
+    enum step_kind kind;
+    unsigned server;
+    unsigned wait_ms; /* the time until the next step; 0: until the chat has settled */
+};
+
+struct scope {
+    unsigned servers;
+    const char *faults; /* the kinds of its faults */
+    unsigned steps;
+    unsigned walks; /* 0: every sequence */
+    bool majority;
+    bool is_hasty; /* most steps do not wait until the chat has settled */
+    bool uneven_timeouts;
+};
+
+static const struct scope scopes[] = {
+    {2, "", .steps = 5},
+    {3, "", .steps = 4},
+    {2, "ib", .steps = 3},
+    {2, "pr", .steps = 3},
+    {3, "imb", .steps = 2},
+    {3, "prs", .steps = 2},
+    {3, "", .steps = 3, .majority = true},
+    {3, "iprs", .steps = 2, .majority = true},
+
+    {3, "", .steps = 12, .walks = 20},
+    {4, "", .steps = 12, .walks = 20},
+    {3, "imprsb", .steps = 12, .walks = 40},
+    {3, "", .steps = 12, .walks = 10, .uneven_timeouts = true},
+    {3, "imprsb", .steps = 12, .walks = 20, .majority = true},
+
+    {2, "", .steps = 8, .walks = 200, .is_hasty = true},
+    {3, "", .steps = 10, .walks = 100, .is_hasty = true},
+    {4, "", .steps = 10, .walks = 60, .is_hasty = true},
+    {3, "imprb", .steps = 12, .walks = 100, .is_hasty = true},
+    {3, "", .steps = 12, .walks = 20, .is_hasty = true, .uneven_timeouts = true},
+    {3, "imprsb", .steps = 12, .walks = 20, .is_hasty = true, .majority = true},
+};
+
+struct sequence {
+    const struct scope *scope;
+    uint64_t seed; /* chooses the timing */
+    unsigned count;
+    struct step steps[STEPS_MAX];
+};
+
+static struct sequence followed_by(struct sequence sequence, struct step step)
+{
+    assert_true(sequence.count < STEPS_MAX);
+    sequence.steps[sequence.count++] = step;
+    sequence.seed = (uint32_t)random_mix(sequence.seed, (uint64_t)step.kind * SERVERS_MAX + step.server);
+    return sequence;
+}
+
+/* ---- promise 2, which reads nothing of the servers' state ---- */
+
+struct model {
+    uint64_t all, running;
+    uint64_t carriers; /* the running servers that carry the chat on; none during an outage */
+    uint64_t needed;   /* the servers that end an outage */
+    uint64_t away;     /* the server that the fault separates from its peers */
+    uint64_t unserved; /* the servers that the fault separates from the clients */
+    bool had_fault, had_partition;
+};
+
+static uint64_t lowest(uint64_t servers)
+{
+    return servers & -servers;
+}
+
+static void model_begin_fault(struct model *model, struct step step)
+{
+    model->had_fault = true;
+    model->had_partition |= step.kind != SLOW_DOWN && step.kind != STOP_BROKER;
+    model->away = step.kind == STOP_BROKER ? 0 : SERVER_BIT(step.server);
+    if (step.kind == ISOLATE || step.kind == SLOW_DOWN) {
+        model->unserved = model->away;
+    } else if (step.kind == ISOLATE_MACHINE || step.kind == STOP_BROKER) {
+        model->unserved = model->all & ~model->away;
+    }
+}
+
+static void model_settle(struct model *model, bool wrote)
+{
+    uint64_t old_primary = lowest(model->carriers);
+    bool all_are_back = (model->needed & (~model->running | model->away)) == 0;
+
+    model->carriers = all_are_back ? model->running : model->carriers & model->running;
+    uint64_t primary = lowest(model->carriers & ~model->unserved);
+    if (primary != 0) {
+        model->carriers = model->running & (primary & model->away ? model->away : ~model->away);
+        bool starts_anew = wrote || lowest(model->carriers) != old_primary;
+        model->needed = model->carriers | (starts_anew ? 0 : model->needed);
+    }
+    if (model->had_fault) {
+        model->needed = model->all;
+    }
+}
+
+/* Returns the model after the first `count` steps. */
+static struct model model_after(const struct sequence *sequence, unsigned count)
+{
+    uint64_t all = SERVER_BIT(sequence->scope->servers + 1) - SERVER_BIT(1);
+    struct model model = {.all = all, .running = all, .carriers = all, .needed = all};
+
+    for (const struct step *step = sequence->steps; step < sequence->steps + count; step++) {
+        if (step->kind == STOP || step->kind == WRITE_AND_STOP) {
+            model.running &= ~SERVER_BIT(step->server);
+        } else if (step->kind == START) {
+            model.running |= SERVER_BIT(step->server);
+        } else if (step->kind == HEAL) {
+            model.away = model.unserved = 0;
+        } else if (step->kind != WRITE) {
+            model_begin_fault(&model, *step);
+        }
+        model_settle(&model, step->kind == WRITE);
+    }
+    return model;
+}
+
+static bool write_must_succeed(const struct model *model, const struct scope *scope)
+{
+    if (scope->is_hasty) {
+        return false; /* chat_world_finish requires a primary once all servers are back */
+    }
+    if (scope->majority) {
+        uint64_t healthy = model->running & ~model->away & ~model->unserved;
+        return 2 * (unsigned)__builtin_popcountll(healthy) > scope->servers;
+    }
+    return (model->carriers & ~model->unserved) != 0;
+}
+
+/* True if the step may follow. A step that concerns no server names the last one. */
+static bool is_possible(const struct sequence *sequence, struct step step)
+{
+    const struct scope *scope = sequence->scope;
+    struct model model = model_after(sequence, sequence->count);
+    bool runs = model.running & SERVER_BIT(step.server);
+    bool is_last = step.server == scope->servers;
+    bool has_fault = (model.away | model.unserved) != 0;
+    bool may_begin = !has_fault && strchr(scope->faults, (int)step.kind) != NULL;
+
+    switch (step.kind) {
+    case STOP:
+        return runs;
+    case START:
+        return !runs;
+    case WRITE:
+        return is_last && model.running != 0;
+    case WRITE_AND_STOP:
+        return scope->faults[0] == '\0' && SERVER_BIT(step.server) == lowest(model.carriers);
+    case HEAL:
+        return is_last && has_fault;
+    case SLOW_DOWN:
+    case STOP_BROKER:
+        return is_last && may_begin;
+    default:
+        return may_begin;
+    }
+}
+
+/* ---- promises 1 and 3 ---- */
+
+static struct chat_world world;
+
+static uint64_t settle_ms(void)
+{
+    return CHAT_SETTLE_MS * (world.options.uneven_timeouts ? 4 : 1);
+}
+
+static bool is_acknowledged(const struct change *change)
+{
+    struct chat_request request;
+
+    return chat_request_of(change, &request) && world.acknowledged[0][request.number];
+}
+
+static bool some_disk_has_all_writes(void)
+{
+    unsigned acknowledged = 0;
+    bool found = false;
+
+    for (unsigned number = 0; number < CHAT_REQUESTS; number++) {
+        acknowledged += world.acknowledged[0][number];
+    }
+    for (unsigned i = 1; i <= world.options.servers; i++) {
+        const struct change_list *disk = &world.servers[i].disk;
+        unsigned stored = 0;
+        for (size_t at = 0; at < disk->count; at++) {
+            stored += is_acknowledged(disk->items[at]);
+        }
+        found |= stored == acknowledged;
+    }
+    return found;
+}
+
+/* True if `other` lacks an acknowledged write of `disk`, and has a client's write of a later epoch instead.
+ */
+static bool has_rival_write(const struct change_list *disk, const struct change_list *other)
+{
+    size_t shared = 0;
+    bool found = false;
+
+    while (shared < disk->count && shared < other->count && disk->items[shared] == other->items[shared]) {
+        shared++;
+    }
+    for (size_t i = shared; i < disk->count; i++) {
+        for (size_t j = shared; j < other->count && is_acknowledged(disk->items[i]); j++) {
+            found |= other->items[j]->type != CHANGE_REIGN && other->items[j]->epoch > disk->items[i]->epoch;
+        }
+    }
+    return found;
+}
+
+static bool clients_wrote_on_both_sides(void)
+{
+    bool found = false;
+
+    for (unsigned i = 1; i <= world.options.servers; i++) {
+        for (unsigned j = 1; j <= world.options.servers; j++) {
+            found |= has_rival_write(&world.servers[i].disk, &world.servers[j].disk);
+        }
+    }
+    return found;
+}
+
+static void check_writes_are_kept(const struct model *model)
+{
+    if (model->had_partition && !world.options.majority && clients_wrote_on_both_sides()) {
+        recorder.tolerated |= 1U << CHAT_KEPT;
+    }
+    if (!some_disk_has_all_writes()) {
+        recorder_violation(CHAT_KEPT, "an acknowledged write is lost");
+    }
+}
+
+static int64_t sum_of_epochs(void)
+{
+    int64_t sum = 0;
+
+    for (unsigned i = 1; i <= world.options.servers; i++) {
+        sum += world.servers[i].promised;
+    }
+    return sum;
+}
+
+static void check_elections_stop(void)
+{
+    int64_t before = sum_of_epochs();
+
+    chat_run_for(&world, settle_ms());
+    if (sum_of_epochs() != before) {
+        recorder_violation(CHAT_ONE_LEADER, "the elections do not stop");
+    }
+}
+
+/* ---- a run ---- */
+
+/* The client asks this server first, and gives up after `patience_ms`. Returns true if it got OK. */
+static bool ask(unsigned server, uint64_t patience_ms)
+{
+    struct chat_client *client = &world.clients[0];
+    unsigned number = client->requests++;
+
+    client->server = server - 1;
+    chat_client_ask(&world, 0);
+    chat_run_for(&world, patience_ms);
+    client->number = client->requests;
+    return world.acknowledged[0][number];
+}
+
+static void cut(uint64_t these, uint64_t those)
+{
+    chat_drop(&world, these, those, UINT64_MAX);
+    chat_drop(&world, those, these, UINT64_MAX);
+}
+
+static void cut_links(const struct model *model, enum step_kind kind)
+{
+    uint64_t others = model->all & ~model->away;
+
+    world.parted_ms = world.now_ms;
+    cut(model->away, others);
+    cut(SERVER_BIT(CHAT_BROKER), model->unserved);
+    if (kind == ISOLATE || kind == CUT_REFERENCE) {
+        cut(SERVER_BIT(CHAT_REFERENCE), model->away);
+    } else if (kind == ISOLATE_MACHINE) {
+        cut(SERVER_BIT(CHAT_REFERENCE), others);
+    }
+}
+
+/* Each link returns at a time of its own. */
+static void heal(void)
+{
+    for (unsigned from = 1; from <= CHAT_BROKER; from++) {
+        for (unsigned to = 1; to <= CHAT_BROKER; to++) {
+            if (chat_link_is_down(&world, from, to)) {
+                uint64_t delay_ms = random_below(&world.random, CHAT_RECONNECT_MS / 2);
+                world.down_until_ms[from][to] = world.now_ms + delay_ms;
+            }
+        }
+    }
+    for (unsigned i = 1; i <= world.options.servers; i++) {
+        world.servers[i].late_ms = 0;
+    }
+}
+
+static void run_until_takeover(void)
+{
+    uint64_t end_ms = world.now_ms + settle_ms();
+    unsigned takeovers = world.takeovers;
+
+    while (world.takeovers == takeovers && world.now_ms < end_ms && world.events != NULL &&
+           !recorder.failed) {
+        chat_run_for(&world, 1);
+    }
+}
+
+static void take_step(const struct sequence *sequence, unsigned index)
+{
+    struct step step = sequence->steps[index];
+    struct model model = model_after(sequence, index + 1);
+    struct chat_server *server = &world.servers[step.server];
+    uint64_t wait_ms = step.wait_ms;
+
+    if (wait_ms == 0) {
+        wait_ms = settle_ms() + (model.had_fault ? CHAT_RECONNECT_MS : 0);
+    }
+    RECORD(RECORD_MAIN, "---- %c%u", step.kind, step.server);
+    if (step.kind == WRITE) {
+        unsigned first = 1 + (unsigned)(random_mix(sequence->seed, index) % world.options.servers);
+        if (!ask(first, wait_ms) && write_must_succeed(&model, sequence->scope)) {
+            recorder_violation(CHAT_LIVENESS, "a write fails that must succeed");
+        }
+        wait_ms = CHAT_DELAY_MS; /* the client's last attempt must not reach into the next step */
+    } else if (step.kind == WRITE_AND_STOP) {
+        world.loses_copies = true;
+        (void)ask(step.server, 3 * CHAT_DELAY_MS);
+        world.loses_copies = false;
+        chat_server_crash(server);
+    } else if (step.kind == STOP) {
+        chat_server_crash(server);
+    } else if (step.kind == START) {
+        chat_bring_back(&world, server);
+    } else if (step.kind == SLOW_DOWN) {
+        server->late_ms = CHAT_PATIENCE_MS + CHAT_TICK_MS;
+    } else if (step.kind == HEAL) {
+        heal();
+    } else {
+        cut_links(&model, step.kind);
+    }
+    if (wait_ms == UNTIL_TAKEOVER) {
+        run_until_takeover();
+    } else {
+        chat_run_for(&world, wait_ms);
+    }
+    check_writes_are_kept(&model);
+}
+
+/* Returns true if the run broke a promise. All servers return only at its end, for chat_checks.c. */
+static bool fails(const struct sequence *sequence)
+{
+    const struct scope *scope = sequence->scope;
+    const struct chat_options options = {.seed = sequence->seed,
+                                         .servers = scope->servers,
+                                         .majority = scope->majority,
+                                         .uneven_timeouts = scope->uneven_timeouts,
+                                         .calm = true,
+                                         .scripted = true};
+
+    /* A write that the client has given up may take effect after its next one. */
+    recorder =
+        (struct recorder){.echo = stderr, .invariants_end_run = true, .tolerated = 1U << CHAT_IN_ORDER};
+    recorder_begin(getenv("SIM_STEPS") != NULL);
+    chat_world_begin(&world, &options);
+    world.clients[0].requests = 2; /* the client logs in, and creates the channel */
+    chat_client_ask(&world, 0);
+    chat_run_for(&world, settle_ms());
+    for (unsigned i = 0; i < sequence->count && !recorder.failed; i++) {
+        take_step(sequence, i);
+    }
+    if (scope->is_hasty) {
+        struct model model = model_after(sequence, sequence->count);
+        chat_run_for(&world, settle_ms() + CHAT_RECONNECT_MS);
+        check_writes_are_kept(&model);
+    }
+    check_elections_stop();
+    heal();
+    chat_world_finish(&world, 0);
+    return recorder.failed;
+}
+
+/* ---- a failure ---- */
+
+/* Removes one step if the rest, under some timing, breaks the same promise. Returns true if it has. */
+static bool remove_step(struct sequence *sequence, unsigned index, unsigned property)
+{
+    struct sequence shorter = {sequence->scope};
+
+    for (unsigned i = 0; i < sequence->count; i++) {
+        if (i != index && is_possible(&shorter, sequence->steps[i])) {
+            shorter = followed_by(shorter, sequence->steps[i]);
+        }
+    }
+    for (shorter.seed = sequence->seed; shorter.seed < sequence->seed + TIMINGS; shorter.seed++) {
+        if (fails(&shorter) && recorder.property == property) {
+            *sequence = shorter;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void print_step(const struct step *step)
+{
+    const char *sentence = sentences[step->kind];
+
+    print_message("#     %s%s", sentence[0] == ' ' ? STRING_OF("server%u", step->server) : "", sentence);
+    if (step->wait_ms == UNTIL_TAKEOVER) {
+        print_message(", and just as a takeover ends,");
+    } else if (step->wait_ms > 0) {
+        print_message(", and %u ms later,", step->wait_ms);
+    }
+    print_message("\n");
+}
+
+static void report(struct sequence sequence)
+{
+    unsigned property = recorder.property;
+
+    for (unsigned i = 0; i < sequence.count;) {
+        i = remove_step(&sequence, i, property) ? 0 : i + 1;
+    }
+    (void)fails(&sequence);
+    print_message("# With %u servers, %s:\n", sequence.scope->servers, recorder.finding);
+    for (const struct step *step = sequence.steps; step < sequence.steps + sequence.count; step++) {
+        print_step(step);
+    }
+    print_message("# All events: SIM_STEPS='%td %llu", sequence.scope - scopes,
+                  (unsigned long long)sequence.seed);
+    for (const struct step *step = sequence.steps; step < sequence.steps + sequence.count; step++) {
+        print_message(" %c%u:%u", step->kind, step->server, step->wait_ms);
+    }
+    print_message("' %s\n", program_invocation_name);
+}
+
+/* Reads steps as `report` prints them: each has a space, its kind, its server and perhaps ":" and its wait.
+ */
+static struct sequence read_steps(const struct scope *scope, const char *text)
+{
+    char *rest;
+    struct sequence sequence = {scope};
+
+    for (; text[0] == ' ' && text[1] != '\0'; text = rest) {
+        struct step step = {(enum step_kind)text[1]};
+        step.server = (unsigned)strtoul(text + 2, &rest, 10);
+        step.wait_ms = rest[0] == ':' ? (unsigned)strtoul(rest + 1, &rest, 10) : 0;
+        assert_in_range(step.server, 1, sequence.scope->servers);
+        sequence = followed_by(sequence, step);
+    }
+    return sequence;
+}
+
+/* ---- the search ---- */
+
+static const char kinds[] = "-+wximprsbh";
+
+static struct tally {
+    unsigned runs, failures, split_brains;
+    unsigned broken[CLUSTER_PROPERTIES + 1];
+} tally;
+
+static void check(const struct sequence *sequence)
+{
+    tally.runs++;
+    if (!fails(sequence)) {
+        tally.split_brains += (recorder.violated & 1U << CHAT_KEPT) != 0;
+        return;
+    }
+    tally.failures++;
+    if (tally.broken[recorder.property]++ == 0) {
+        report(*sequence);
+    }
+    if (getenv("SIM_COUNT") == NULL) {
+        fail_msg("%s", recorder.finding);
+    }
+}
+
+/* Checks each continuation by exactly `steps` steps: as it is, and with a last write. */
+static void check_continuations(const struct sequence *start, unsigned steps)
+{
+    if (steps == 0) {
+        struct sequence with_write = followed_by(*start, (struct step){WRITE, start->scope->servers});
+        if (start->steps[start->count - 1].kind != WRITE) {
+            check(start);
+        }
+        check(&with_write);
+        return;
+    }
+    for (const char *kind = kinds; *kind != '\0'; kind++) {
+        for (struct step step = {(enum step_kind)kind[0], 1}; step.server <= start->scope->servers;
+             step.server++) {
+            if (is_possible(start, step)) {
+                struct sequence longer = followed_by(*start, step);
+                check_continuations(&longer, steps - 1);
+            }
+        }
+    }
+}
+
+/* Ends a walk with the steps that reveal an outdated disk: a client writes, all servers stop, and each gets
+ * the chance to continue alone. */
+static struct sequence followed_by_outage(struct sequence walk)
+{
+    const struct step write = {WRITE, walk.scope->servers};
+
+    walk = followed_by(walk, write);
+    for (struct step stop = {STOP, 1, .wait_ms = 1}; stop.server <= walk.scope->servers; stop.server++) {
+        if (is_possible(&walk, stop)) {
+            walk = followed_by(walk, stop);
+        }
+    }
+    for (unsigned server = 1; server <= walk.scope->servers; server++) {
+        walk = followed_by(walk, (struct step){START, server, .wait_ms = 1});
+        walk = followed_by(walk, write);
+        walk = followed_by(walk, (struct step){STOP, server, .wait_ms = 1});
+    }
+    return walk;
+}
+
+static void check_walk(const struct scope *scope, uint64_t seed)
+{
+    /* A hasty step falls into the exchange of messages, the takeover, or the election of the one before. */
+    static const unsigned waits_ms[] = {CHAT_DELAY_MS, 4 * CHAT_DELAY_MS, 2 * CHAT_PATIENCE_MS,
+                                        2 * CHAT_TIMEOUT_MS};
+    struct random random = {random_mix(seed, (uint64_t)(scope - scopes))};
+    struct sequence walk = {scope, seed};
+
+    while (walk.count < scope->steps) {
+        struct step step = {(enum step_kind)kinds[random_below(&random, strlen(kinds))]};
+        step.server = 1 + (unsigned)random_below(&random, scope->servers);
+        size_t pace = random_below(&random, COUNT_OF(waits_ms) + 1);
+        if (scope->is_hasty && pace < COUNT_OF(waits_ms)) {
+            step.wait_ms = 1 + (unsigned)random_below(&random, waits_ms[pace]);
+        }
+        if (scope->is_hasty && step.kind == START && random_below(&random, 2) == 0) {
+            step.wait_ms = UNTIL_TAKEOVER;
+        }
+        if (is_possible(&walk, step)) {
+            walk = followed_by(walk, step);
+        }
+    }
+    if (scope->is_hasty && scope->faults[0] == '\0') {
+        walk = followed_by_outage(walk);
+    }
+    check(&walk);
+}
+
+static void check_scope(const struct scope *scope)
+{
+    const char *setting = getenv("SIM_DEEPER");
+    unsigned deeper = setting != NULL ? (unsigned)strtoul(setting, NULL, 10) : 0;
+    unsigned walks = scope->walks << 3 * deeper;
+
+    tally = (struct tally){0};
+    for (unsigned steps = 1; scope->walks == 0 && steps <= scope->steps + deeper; steps++) {
+        check_continuations(&(struct sequence){scope}, steps);
+    }
+    for (unsigned seed = 0; seed < walks; seed++) {
+        check_walk(scope, seed);
+    }
+    print_message("# scope %td: %u runs, %u failed (%u lost, %u refused, %u endless); %u split brains\n",
+                  scope - scopes, tally.runs, tally.failures, tally.broken[CHAT_KEPT],
+                  tally.broken[CHAT_LIVENESS], tally.broken[CHAT_ONE_LEADER], tally.split_brains);
+}
+
+/* These are too long or too rare for the search at its usual depth. Each runs under several timings. */
+static void check_known_sequences(void)
+{
+    static const struct {
+        unsigned servers;
+        bool is_hasty;
+        const char *steps;
+    } known[] = {
+        /* A backup returns while no client writes, and takes over. The others must then wait for it. */
+        {3, false, "-3 w3 -1 +3 -2 w3 -3 +1 +2 w3"},
+        {3, false, "-3 w3 -1 +1 x1 +3 -2 +1 w3"},
+        /* A server answers a waiting candidate, and stops again. */
+        {3, false, "-1 -2 w3 -3 +1 +2 -2 +3 -1 -3 +3 w3"},
+        /* A witness stops before it has stored the new set. */
+        {2, true, "-1 w2 +1:9999 -2:1 -1:1 +1:1 +2:9999 -2:1 w2 -1:1 +2 w2"},
+        {3, true, "-1 -3 w3 -2 +1 +3 +2:9999 -2:200 -1 w3 -3 +2 w3"},
+        /* A server leads beyond a partition, but no client writes there. */
+        {2, false, "i1 -2 h2 w2 +2"},
+        /* The lowest rank restarts while it is cut off. */
+        {3, false, "-1 p1 +1 -2 w3"},
+    };
+
+    tally = (struct tally){0};
+    for (size_t i = 0; i < COUNT_OF(known); i++) {
+        const struct scope *scope = scopes;
+        while (scope->servers != known[i].servers || scope->is_hasty != known[i].is_hasty) {
+            scope++;
+        }
+        struct sequence sequence = read_steps(scope, STRING_OF(" %s", known[i].steps));
+        for (sequence.seed = 0; sequence.seed < TIMINGS; sequence.seed++) {
+            check(&sequence);
+        }
+    }
+}
+
+static void repeat(const char *text)
+{
+    char *rest;
+    const struct scope *scope = &scopes[strtoul(text, &rest, 10) % COUNT_OF(scopes)];
+    uint64_t seed = strtoull(rest, &rest, 10);
+    struct sequence sequence = read_steps(scope, rest);
+
+    sequence.seed = seed;
+    if (fails(&sequence)) {
+        fail_msg("%s", recorder.finding);
+    }
+}
+
+static void every_sequence_keeps_the_promises(void **state)
+{
+    const char *steps = getenv("SIM_STEPS");
+    const char *only = getenv("SIM_SCOPE");
+    unsigned failures = 0;
+
+    (void)state;
+    if (steps != NULL) {
+        repeat(steps);
+        return;
+    }
+    for (size_t i = 0; i < COUNT_OF(scopes); i++) {
+        if (only == NULL || strtoul(only, NULL, 10) == i) {
+            check_scope(&scopes[i]);
+            failures += tally.failures;
+        }
+    }
+    check_known_sequences();
+    assert_int_equal(failures + tally.failures, 0);
+}
+
+UNIT_MAIN(cmocka_unit_test(every_sequence_keeps_the_promises))
