@@ -113,6 +113,19 @@ static void fit_columns(struct column *columns, size_t count, size_t page_width)
     }
 }
 
+/* Rules are told apart only by their names. So a name that is cut continues in place of the heading. */
+static void wrap_name(struct column *column)
+{
+    char *name = column->cells[0].text;
+    char *rest = name + text_of_width(text_of(name), column->width).length;
+
+    if (*rest != '\0') {
+        column->cells[1].style = STYLE_STRONG;
+        text_copy(column->cells[1].text, sizeof column->cells[1].text, text_of(rest));
+        *rest = '\0';
+    }
+}
+
 void matrix_print(const struct page *page, const struct matrix *matrix)
 {
     struct column columns[1 + MATRIX_ROWS_MAX] = {{.margin = ""}};
@@ -126,6 +139,9 @@ void matrix_print(const struct page *page, const struct matrix *matrix)
         }
     }
     fit_columns(columns, count, page->width);
+    for (size_t i = 1; i < count; i++) {
+        wrap_name(&columns[i]);
+    }
     columns_print(page, columns, count);
     page_print(page, STYLE_FAINT,
                _("✓ 8/8: held in all 8 runs.  ✗ 5/8: violated in 5 of them.  –: does not apply.\n"
