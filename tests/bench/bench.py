@@ -6,7 +6,8 @@
 Our program and the reference run in turn, and the table shows the median of the rounds. No time is asserted:
 the exit status is 0 unless something could not run. The sections are in multicast.py (Parte 1), broker.py
 (parts 2 to 4), paxos.py, rpc.py (the gRPC server), compare.py (the program lab), chat.py (Parte 5),
-and first_start.py (builds, and the first demo). The course adds exercises.py (lab try) and page.py (the
+delays.py (slow links), and first_start.py (builds, and the first demo).
+The course adds exercises.py (lab try) and page.py (the
 exercises in Chromium).
 """
 
@@ -21,6 +22,7 @@ import sys
 import broker
 import chat
 import compare
+import delays
 import first_start
 import multicast
 import paxos
@@ -43,6 +45,7 @@ SECTIONS = (
     | paxos.SECTIONS
     | rpc.SECTIONS
     | chat.SECTIONS
+    | delays.SECTIONS
     | sections_of_the_course()
     | first_start.SECTIONS
 )

@@ -539,7 +539,7 @@ def long_each_failure_of_the_tasks_shows_by_hand():
 
 
 def test_the_pages_quote_the_real_code():
-    old, new = read("parte2-multipub/short.c"), read("parte3-sequencer/short.c")
+    new = read("parte3-sequencer/short.c")
     for language in ("", ".pt-BR"):
         functions = re.findall(r"^static void .*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)
         assert len(functions) == 4
@@ -548,9 +548,7 @@ def test_the_pages_quote_the_real_code():
         adoption = re.search(r"^if \(promise.*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)[0]
         assert textwrap.indent(adoption, "    ") in read("paxos/short.c")
 
-        diff = re.search(r"```diff\n(.*?)```", read(f"README{language}.md"), re.S)[1]
-        for line in diff.splitlines():
-            assert line[1:] in (old if line[0] == "-" else new).splitlines(), line
+        assert re.search(r"```c\n(.*?)```", read(f"README{language}.md"), re.S)[1] in new
 
 
 def test_the_lessons_stand_side_by_side_only_if_no_line_is_cut():

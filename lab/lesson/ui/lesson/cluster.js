@@ -74,8 +74,6 @@ export class Cluster {
   arrivals = [];
   /** @type {string[]} The ids of the messages that the network has lost on their way. */
   lost = [];
-  /** True once a replica has held a write back. */
-  hasHeld = false;
   /** @type {any} The exports of the module. */
   rules;
   /** @type {Message | undefined} The one that a process is handling. */
@@ -357,7 +355,6 @@ export class Cluster {
     if (event === "holds" || event === "delivers") {
       const write = this.#takeWrite(process, value, number);
       (event === "holds" ? process.held : process.delivered).push(write);
-      this.hasHeld ||= event === "holds";
     } else if (event === "leads" || event === "stepsDown") {
       process.leads = event === "leads";
     } else if (event === "promises") {

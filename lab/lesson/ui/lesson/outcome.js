@@ -111,7 +111,7 @@ function describeAgreement(cluster) {
     return { ...agreement, text: say("replicaMayCrash") };
   }
   if (design.hub) {
-    return { ...agreement, text: say(cluster.hasHeld ? "whySequencer" : "askSequencer") };
+    return { ...agreement, text: say("whySequencer") };
   }
   return { ...agreement, text: say(design.hasElection ? "whyPaxos" : "whyLeader", counted.length) };
 }

@@ -29,7 +29,7 @@ function drawAnswer(holds, words) {
 
 /** @param {Rule} rule */
 function drawRule({ name, agrees, weakness, messages }) {
-  const bar = sketch("span", { class: "bar", style: `--messages: ${2 * messages}` });
+  const bar = sketch("span", { class: "bar", style: `--messages: ${messages}` });
   return sketch(
     "tr",
     {},

@@ -41,8 +41,8 @@ export const LESSON_WORDS = {
     "Ele tem uma fila para cada nó e copia cada escrita para as três, uma fila por vez.",
   ],
   parte3Text: [
-    "A replica delivers writes by number. It holds back one that arrives early.",
-    "A réplica entrega as escritas pela numeração e retém a que chega antes da vez.",
+    "One publisher, so all queues agree. Even if you swap two writes, a replica waits.",
+    "Com um só publicador, as filas são iguais. Se você inverter duas escritas, a réplica espera.",
   ],
   parte4Text: [
     "Both clients must write to node1. It delivers each write, and sends it to the other two.",
@@ -135,8 +135,8 @@ export const LESSON_WORDS = {
     "Clique em uma cópia, e ela entra na fila. Deixe duas filas em ordens diferentes.",
   ],
   chooseNumbered: [
-    "Click the messages in any order. Try #2 before #1.",
-    "Clique nas mensagens em qualquer ordem. Tente a #2 antes da #1.",
+    "A real broker keeps their order, but you need not. Click #2 before #1.",
+    "Um broker real mantém a ordem, mas você não precisa. Clique na #2 antes da #1.",
   ],
   chooseAccept: [
     "The leader’s own vote is not enough. Click an “accept” to get the second.",
@@ -308,10 +308,9 @@ export const LESSON_WORDS = {
   ],
   agree: ["The replicas agree.", "As réplicas concordam."],
   whySequencer: [
-    "#2 waited for #1. But what if the sequencer crashes?",
-    "A #2 esperou pela #1. Mas e se o sequenciador cair?",
+    "One process chose the order. But what if the sequencer crashes?",
+    "Um só processo escolheu a ordem. Mas e se o sequenciador cair?",
   ],
-  askSequencer: ["But what if the sequencer crashes?", "Mas e se o sequenciador cair?"],
   whyLeader: [
     "It took {0} messages, since the clients came to the leader. But what if it crashes?",
     "Bastaram {0} mensagens, pois os clientes foram até o líder. Mas e se ele cair?",
