@@ -33,7 +33,13 @@ static void fail_rule(struct demo *demo, size_t row, const struct error *failure
 bool demo_blame_rule(struct demo *demo, const struct demo_run *run)
 {
     struct error failure;
+    const struct write_cost *cost = &demo->matrix.rows[run->row].costs[0];
 
+    if (cost->state == COST_UNSENT) { /* the clients of its other runs would wait for a minute */
+        error_set(&failure, ERROR_PROCESS, "%s", write_cost_obstacle(cost));
+        fail_rule(demo, run->row, &failure);
+        return true;
+    }
     if (!rule_failure_find(&run->options, &failure)) {
         return false;
     }

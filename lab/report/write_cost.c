@@ -140,6 +140,10 @@ struct write_cost write_cost_of(const struct run_options *run, const struct repo
     if (tally.waits_for_timer) {
         return (struct write_cost){.state = COST_TIMED};
     }
+    bool is_silent = run->had_programs && tally.sent == 0 && !tally.has_heartbeats;
+    if (is_silent && !run->was_staged && !run->was_cut_short) {
+        return (struct write_cost){.state = COST_UNSENT};
+    }
     if (!run->was_staged) {
         return (struct write_cost){.state = run->was_cut_short ? COST_INCOMPLETE : COST_UNFINISHED};
     }
@@ -164,6 +168,8 @@ const char *write_cost_obstacle(const struct write_cost *cost)
         return _("the cost is unknown, because a message was lost, late or repeated");
     case COST_TIMED:
         return _("the rule sends or delivers on a timer, so its cost depends on timing");
+    case COST_UNSENT:
+        return _("the rule sends nothing after a client's write (in Python, yield each action)");
     case COST_UNFINISHED:
         return _("the cost is unknown, because a single write was not delivered everywhere, or its messages "
                  "never stopped");

@@ -15,6 +15,7 @@ enum cost_state {
     COST_KNOWN,
     COST_INCOMPLETE, /* a message was lost, late or repeated, so another run may tell */
     COST_TIMED,      /* a delivery waits for the rule's timer */
+    COST_UNSENT,     /* the rule has sent no message at all */
     COST_UNFINISHED  /* a write was not delivered, or its messages did not end */
 };
 

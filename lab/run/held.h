@@ -27,8 +27,8 @@ void held_list_read(struct held_list *list, const struct json_object *line);
 unsigned held_list_count(const struct held_list *list, const char *receiver, const char *key,
                          const char *value);
 
-/* Releases those messages after the earlier commands of their sender. A broker does not swap two commands of
- * one sender either, so a part that promises FIFO order keeps it. */
+/* Releases the oldest of those messages, after the earlier commands of their sender. A broker does not swap
+ * two commands of one sender either, so a part that promises FIFO order keeps it. */
 void held_list_release(struct held_list *list, const char *receiver, const char *key, const char *value);
 
 /* Releases only those messages. They overtake the earlier ones. */

@@ -109,6 +109,21 @@ def check_edits_in_an_earlier_clone(programs):
             assert status == 2 and words in output, output
 
 
+def check_tutorial(programs):
+    """Follows docs/languages.md in an empty folder, and runs the installed example in C."""
+    page = Path(ROOT, "docs/languages.md").read_text(encoding="utf-8")
+    chain = re.search("```python\n(.*?)```", page, re.S)[1]
+    example = f"{programs}/../share/doc/ordem/examples/languages/first_node.c"
+    commands = [*re.findall("^lab (.*)", page, re.M), f"run parte2 --rule {example} --expect total"]
+    results = ["total order ✓ 8/8 ✗", "14; 14 10; 4", "✗ total order:", "✗ total order", "✓ total order"]
+    with user_folder() as folder:
+        Path(folder, "chain.py").write_text(chain)
+        Path(folder, "shortcut.py").write_text(chain.replace(", to=self.head", ""))
+        for command, result in zip(commands, results, strict=True):
+            _, output = as_user(folder, f"{programs}/lab", *command.split(), AMQP_URL=shared_broker().url)
+            assert result in " ".join(output.split()), (command, output)
+
+
 def check_demo(programs):
     """Runs the demo of all parts as an ordinary user, in an empty folder and with its own broker.
 
