@@ -1,16 +1,24 @@
 #include "lab/report/report_page.h"
 
+#include "lab/base/program_image.h"
 #include "lab/base/wrap.h"
 #include <sys/ioctl.h>
 
 #define LINE_WIDTH 100 /* if `out` is not a terminal */
 
+#define USUAL_WIDTH 80
+
 struct page page_on(FILE *out, bool colour)
 {
     struct winsize size;
-    bool is_terminal = ioctl(fileno(out), TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+    struct page page = {.out = out, .colour = colour};
 
-    return (struct page){.out = out, .colour = colour, .width = is_terminal ? size.ws_col : 0};
+    if (ioctl(fileno(out), TIOCGWINSZ, &size) == 0) {
+        /* Docker gives a terminal its size only after the container has started. */
+        bool awaits_size = size.ws_col == 0 && program_is_in_part_image();
+        page.width = awaits_size ? USUAL_WIDTH : size.ws_col;
+    }
+    return page;
 }
 
 void page_set_style(const struct page *page, enum style style)

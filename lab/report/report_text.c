@@ -52,6 +52,8 @@ static void describe_event(struct buffer *out, const struct history *history, ui
     if (event->kind == EVENT_FAULT) { /* "loss ", "delay 26 ms " */
         const char *form = event->fault.delay_ms != LOG_RECORD_NO_NUMBER ? "{1} {2} ms " : "{1} ";
         sentence_add(out, history, form, the_name(event->fault.name), the_count(event->fault.delay_ms));
+    } else if (event->kind == EVENT_NETWORK) {
+        buffer_add_string(out, "settings");
     }
     if (event->command != HISTORY_NONE) {
         describe_logged(out, history, number);

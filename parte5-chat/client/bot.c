@@ -112,8 +112,9 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
     /* If the server refuses to create the channel, another bot has created it. */
     bool channel_exists = bot->step == SERVICE_CHANNEL && answer != NULL;
 
-    if (bot->step == SERVICE_PUBLISH) {
-        session_log_complete(session, answer != NULL && answer->status != STATUS_ERROR);
+    if (bot->step == SERVICE_PUBLISH) { /* a refused post may have taken effect in an earlier attempt */
+        bool done = answer != NULL && answer->status != STATUS_ERROR;
+        session_log_complete(session, done ? WRITE_DONE : WRITE_POSSIBLY_DONE);
     }
     if (answer != NULL && (answer->status != STATUS_ERROR || channel_exists)) {
         bot->step = advance(bot, &answer->channels);

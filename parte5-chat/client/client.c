@@ -291,7 +291,7 @@ static void settle_write(struct chat_console *client, bool done, bool possibly_d
         unsettled->items[index] = unsettled->items[--unsettled->count];
     }
     if (!is_write_unsettled(client)) {
-        session_log_complete(&client->session, done);
+        session_log_complete(&client->session, done ? WRITE_DONE : WRITE_REFUSED);
     }
 }
 

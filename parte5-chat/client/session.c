@@ -168,14 +168,15 @@ void session_log_invoke(struct chat_session *session, const struct chat_message 
     }
 }
 
-/* A refused write may still have taken effect in an earlier attempt. */
-void session_log_complete(struct chat_session *session, bool done)
+void session_log_complete(struct chat_session *session, enum write_outcome outcome)
 {
+    static const char *const statuses[] = {
+        [WRITE_DONE] = "ok", [WRITE_REFUSED] = "error", [WRITE_POSSIBLY_DONE] = "unknown"};
     struct log *log = &session->process->log;
 
     if (log_begin(log, LOG_INFO, "complete")) {
         log_id(log, "message_uuid", text_of(session->request_id.text));
-        log_string(log, "status", done ? "ok" : "unknown");
+        log_string(log, "status", statuses[outcome]);
         log_end(log);
     }
 }

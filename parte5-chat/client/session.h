@@ -41,10 +41,12 @@ void session_open(struct chat_session *session, struct chat_process *process);
  * one. ERROR_TOO_LONG. */
 int session_ask(struct chat_session *session, struct chat_message *request, struct error *error);
 
+enum write_outcome { WRITE_DONE, WRITE_REFUSED, WRITE_POSSIBLY_DONE };
+
 /* Log the current write for the judge: its beginning, and its outcome. Call each at most once for one
  * request id. */
 void session_log_invoke(struct chat_session *session, const struct chat_message *request);
-void session_log_complete(struct chat_session *session, bool done);
+void session_log_complete(struct chat_session *session, enum write_outcome outcome);
 
 void session_tick(struct chat_session *session, uint64_t now_ms);
 

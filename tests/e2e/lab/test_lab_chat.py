@@ -60,7 +60,7 @@ def test_messages_reach_every_server_and_every_listener():
 
         screens = glob.glob(f"{run.folder}/*.screen.txt")
         # The screens are enough for all guarantees that need no log of the clients.
-        without_clients = ["identical_data", "once", "one_primary", "clocks", "lamport"]
+        without_clients = ["kept", "identical_data", "once", "one_primary", "clocks", "lamport"]
         for clients, expected in (([f"{run.folder}/clients.jsonl"], GUARANTEES), ([], without_clients)):
             status, out, err = lab("compare", "--json", *screens, *clients)
             verdicts = json.loads(out)["verdicts"]
@@ -157,10 +157,10 @@ def test_a_process_that_only_forwards_messages_cannot_be_cut_off():
 def test_typed_writes_are_logged_without_private_texts():
     with scratch_folder() as folder, Chat(servers=1, LAB_GROUP_DIR=folder) as chat:
         lines = ["login ana", "create sala", "pub sala bom-dia", "msg ana segredo"]
-        assert typed(chat, *lines, LAB_GROUP_DIR=folder)[1] == 0
+        assert typed(chat, *lines, "create sala", LAB_GROUP_DIR=folder)[0].count("OK") == len(lines)
         log = Path(folder, "log.jsonl")
         wait_until(lambda: len(read_log(log, "reply")) >= len(lines), "the server's replies")
-        assert [event["status"] for event in read_log(log, "complete")] == ["ok"] * 3
+        assert [event["status"] for event in read_log(log, "complete")] == ["ok", "ok", "ok", "error"]
         assert "bom-dia" in log.read_text() and "segredo" not in log.read_text()
 
 

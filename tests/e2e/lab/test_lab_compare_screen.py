@@ -63,6 +63,13 @@ def test_many_violations_and_warnings_fit_on_one_screen():
                 expect_one_screen(at_terminal("compare", logs, language=language), logs, language)
 
 
+def test_a_container_gets_one_screen_before_its_terminal_has_a_size():
+    command = ["sh", "-c", 'stty cols 0 rows 0; "$@"; echo PROMPT; read line', "sh", program("lab"), "compare"]
+    with Terminal(80, 24, *command, f"{ROOT}/tests/logs/altered", LAB_SOURCES="/sources") as terminal:
+        wait_until(lambda: "PROMPT" in terminal.screen(), terminal.all)
+        assert any("Add --all" in row for row in terminal.screen()), terminal.screen()
+
+
 # ---- one story ----
 
 LETTERS = "abcdefghijklmnopqrstuvwxyz"

@@ -184,6 +184,7 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         assert screen.status == 2 and "2 of 2 writes did not reach" in screen.words, screen
         assert screen.winners == [] and "not judged: sequencer." in screen.words, screen
         assert screen.fits() and "docker compose start sequencer" in screen.text, screen
+        assert "judged as slow: sequencer." in lab("compare", **folder.settings)[1]
 
 
 def long_a_node_that_gets_no_processor_breaks_no_promise():
