@@ -22,7 +22,7 @@
 static struct scheduler {
     struct random random;
     unsigned steps;
-    bool has_faults, may_wait_long, deleted_queue, wiped_disk, killed_sequencer;
+    bool has_faults, may_wait_long, deleted_queue, wiped_disk;
     const struct sim_process *left_out; /* stays down or paused while the run heals; or NULL */
     size_t replayed;
 } scheduler;
@@ -108,7 +108,6 @@ static void kill_process(struct sim_process *process)
 {
     if (process->up) {
         log_lab("kill", process);
-        scheduler.killed_sequencer |= process->number >= SIM_NODES;
         process->up = false;
         clean_up(process);
     }
@@ -498,6 +497,18 @@ static void begin_lasting_fault(void)
     }
 }
 
+/* True if the sequencer alone restores every acknowledged command. */
+static bool survives_restart_of_nodes(void)
+{
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        if (sim_runs(node)) {
+            kill_process(node);
+        }
+    }
+    heal();
+    return has_reached_all(0);
+}
+
 /* A command waits for the sequencer, which starts again on an empty broker. */
 static const char *check_empty_broker(void)
 {
@@ -522,11 +533,6 @@ static const char *check_limits(void)
     if (!clients_see_equal_stores()) {
         return N_("the faults have stopped, but the stores still differ");
     }
-    bool had_one_sequencer =
-        sim_has(HAS_SEQUENCER) && !scheduler.killed_sequencer && !sim.processes[SIM_NODES + 1].started;
-    if (sim.has_logged_loss && had_one_sequencer) {
-        return N_("a node skips commands, although the sequencer has never stopped");
-    }
     bool may_lose = sim_has(HAS_SEQUENCER) || scheduler.wiped_disk;
     if (sim.has_logged_loss && !may_lose) {
         return N_("a node logs that updates are lost, although the leader has kept its disk");
@@ -536,6 +542,9 @@ static const char *check_limits(void)
         if (can_tell && !sim.has_logged_loss && !clients_see_commands(node, 0, scheduler.wiped_disk)) {
             return N_("a node lacks an acknowledged command, and no process logs the loss");
         }
+    }
+    if (sim_has(HAS_SEQUENCER) && !sim.has_logged_loss && !survives_restart_of_nodes()) {
+        return N_("the restarted nodes lack commands, although the sequencer has kept running");
     }
     return sim_has(HAS_SEQUENCER) ? check_empty_broker() : NULL;
 }

@@ -171,6 +171,23 @@ def long_after_a_restart_of_all_the_nodes_get_the_whole_history_and_agree():
         assert late.store() == expected
 
 
+def long_behind_a_sequencer_without_a_checkpoint_a_node_skips_to_the_history():
+    """The stranger announces its last number, as the sequencer of 1.9.0 does, and sends no store."""
+    with Store("parte3", shared_broker()) as store:
+        node = store.start("node1")
+        stranger = Stranger(store.broker)
+        announcement = json.dumps({"type": "leader", "node": "sequencer", "epoch": 0, "seq": 5000})
+
+        def has_skipped():
+            stranger.publish(store.name("kv3_control"), "", announcement)
+            return "skipping" in node.screen()
+
+        wait_until(has_skipped, "the node to give up")
+        stranger.close()
+        assert f"from 1 on: skipping {5000 - 3072} of them" in node.screen()
+        node.wait_for("recover", 2, where=lambda event: event.get("from_seq") == 5001 - 3072)
+
+
 def lose_the_history(store, sequencer):
     """Kills the sequencer, and empties its queues."""
     sequencer.kill()

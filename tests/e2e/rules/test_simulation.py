@@ -76,10 +76,6 @@ BUGS = {
 # These bugs need more commands than a window holds, or a lost disk.
 BUGS_AT_LIMITS = {
     PARTE3: {
-        "skips only to a held command": [
-            "advance_past_gap(node);",
-            "order_give_up(&node->order, &node->actions);",
-        ],
         "shares only a complete store": ["if (own.skipped == SUMMARY_UNKNOWN)", "if (1)"],
         "keeps no checkpoint": ["send_checkpoint(process, note);", ""],
         "numbers a waiting command from 1": ["learn_from_node(process, sender, seq);", ""],
