@@ -133,6 +133,7 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
 def test_the_nodes_of_parte2_disagree():
     with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
         nodes, targets = start_nodes(store)
+        assert "docker compose run --rm demo" in lab("compare", **folder.settings)[1]
         screen = folder.race("parte2", NODES, targets, **IN_IMAGE)
         assert screen.shows_lesson("parte2") and screen.verdicts["delivery"] == "✓", screen
         assert "large lab" not in screen.text and len(folder.events("fault")) <= FAULT_LINES_MAX, screen
