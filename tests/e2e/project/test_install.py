@@ -12,6 +12,7 @@ import tempfile
 from pathlib import Path
 
 from ordem import HAS_COURSE, LIMIT, ROOT, Skip, environment_without, lab
+from rabbitmq import shared_broker
 from released import old_rule
 from tap import main
 
@@ -167,6 +168,13 @@ def long_make_install_gives_a_working_lab_and_make_uninstall_removes_it():
 
         make("uninstall", f"DESTDIR={image}", "PREFIX=/opt/ordem")
         assert files(image) == []
+
+
+def long_the_tutorial_on_rules_works_with_an_installed_lab():
+    with tempfile.TemporaryDirectory(prefix="ordem-image-") as image:
+        os.chmod(image, 0o755)
+        make("install", f"PREFIX={image}")
+        check_tutorial(f"{image}/bin")
 
 
 def test_a_student_uses_a_clone_that_she_can_only_read():
