@@ -6,17 +6,7 @@
 
 include common/build.mk # the compiler, the system's libraries, and the recipes compile, archive and link
 include common/modules.mk # the files of common/ that each program uses
-
-# A student's copy of short.c or of a rule may lie beside the original, for `lab try --rule`. It is not a module of the
-# part. A copy includes common/short/, was saved as UTF-16, or defines the same main function as the part's order.c or
-# sequencer.c.
-sources_matching = $(shell LC_ALL=C grep -alP '$(1)' p*/*.c p*/*/*.c 2>/dev/null)
-definition_of = ^\w+ $(1)\b[^;]*$$
-# $(call beside,NAME,FILES): the files of each part whose file NAME is among them.
-beside = $(filter $(addsuffix %,$(dir $(filter $(wildcard p*/$(1)),$(2)))),$(2))
-copies := $(filter-out %/short.c %/order.c %/sequencer.c, \
-	$(call sources_matching,^\s*\x23\s*include.*common/short/|\x00) \
-	$(foreach rule,order sequencer,$(call beside,$(rule).c,$(call sources_matching,$(call definition_of,$(rule)_receive)))))
+include common/compatibility.mk # finds students' `copies` of sources; keeps old headers and paths
 
 # A part is a folder such as parte1-multicast. Its program is build/parte1: the C files of that folder, linked
 # with its modules of common/. Its short.c is a program of its own (common/short/short.mk).
@@ -33,16 +23,6 @@ $(addprefix $(OUT)/,$(parts) paxos): common/modules.mk | $(catalogue)
 
 $(OUT)/obj/%.o: %.c $(compiler) | ready
 	$(compile)
-
-# A student's rule for a version up to 1.5.0 may include common/text.h, which is now common/base/text.h. Each such
-# header gets a namesake in build/include that includes it.
-old_headers := build/include/common
-moved_headers := $(wildcard $(addsuffix /*.h,common/base common/json common/log common/system lab/base))
-ready: $(old_headers)
-$(old_headers):
-	$(Q)mkdir -p $@.new && for header in $(moved_headers) common/net/faults/faults.h; do \
-		echo "#include \"$$header\"" >$@.new/$${header##*/}; \
-	done && mv -T $@.new $@
 
 # The Portuguese translations. The programs find them in the folder `locale` beside them.
 $(catalogue): po/pt_BR.po | ready
@@ -85,12 +65,6 @@ lab: $(OUT)/lab ## the lab, with the course
 # A part's folder, as a shell completes it, also names that part: make parte3-sequencer/
 .PHONY: $(folder_goals)
 $(foreach goal,$(folder_goals),$(eval $(goal): $(call part_of,$(goal))))
-
-# Links from the paths of earlier versions. A handout or an image lacks the script, and a clone may be read-only.
-.PHONY: old-paths
-$(OUT)/lab: | old-paths
-old-paths:
-	@sh tools/old-paths 2>/dev/null || :
 
 .PHONY: setup clean
 setup: ## installs missing packages (with sudo when not root)
