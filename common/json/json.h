@@ -12,12 +12,13 @@
 #include "common/base/buffer.h"
 #include "common/base/error.h"
 #include "common/base/text.h"
+#include "common/json/json_scan.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define JSON_DEPTH_MAX 1000 /* levels of one member's value */
+#define JSON_DEPTH_MAX (JSON_SCAN_DEPTH_MAX - 1) /* levels of one member's value */
 
 enum json_kind { JSON_NULL, JSON_BOOLEAN, JSON_NUMBER, JSON_STRING, JSON_ARRAY, JSON_OBJECT };
 

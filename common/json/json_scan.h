@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define JSON_SCAN_DEPTH_MAX 1001 /* levels in one text: as many as json.h accepts */
+#define JSON_SCAN_DEPTH_MAX 1001 /* levels in one text */
 
 struct json_scan {
     const char *start, *at, *end;
