@@ -270,9 +270,12 @@ class Student:
         for line in block.replace("parte1-multicast", "parte3-sequencer").splitlines():
             self.type(line.replace("parte1", "parte3"))
 
-    def follow_section_on_docker(self, page):
+    def follow_manual(self, page, heading=None):
+        """Follows the section with that heading, or the whole page."""
         self.change_folder(self.clone)  # "Open a terminal in the clone"
-        section = (ROOT / page).read_text().split("\n## With Docker\n")[1].split("\n## ")[0]
+        section = (ROOT / page).read_text()
+        if heading is not None:
+            section = section.split(f"\n## {heading}\n")[1].split("\n## ")[0]
         for kind, block, span in BLOCK_OR_SPAN.findall(section):
             if kind == "sh":
                 for line in block.splitlines():
@@ -331,10 +334,10 @@ def story():
             student.follow_readme("README.md")
             check("the README has a demo in Parte 1 and one in Parte 3", student.demos >= 2, student.demos)
             break_parte3(clone)  # "it runs your edits"
-            student.follow_section_on_docker("docs/docker.md")
+            student.follow_manual("docs/docker.md")
             if HAS_COURSE:
                 student.follow_readme("course/README.md")
-                student.follow_section_on_docker("course/docs/grading.md")
+                student.follow_manual("course/docs/grading.md", "With Docker")
         finally:
             student.go_home()
 
