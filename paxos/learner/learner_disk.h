@@ -6,7 +6,7 @@
 #define ORDEM_PAXOS_LEARNER_DISK_H
 
 #include "common/system/database.h"
-#include "paxos/wire/state_json.h"
+#include "paxos/wire/snapshot_json.h"
 
 #include <uv.h>
 

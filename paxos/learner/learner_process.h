@@ -7,7 +7,7 @@
 #include "paxos/process/process.h"
 #include "paxos/rules/coordinator.h"
 #include "paxos/rules/learner.h"
-#include "paxos/wire/state_json.h"
+#include "paxos/wire/snapshot_json.h"
 
 /* A snapshot that is being fetched or saved. */
 struct learner_fetch {

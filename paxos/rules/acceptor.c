@@ -14,118 +14,7 @@
 
 #include "common/invariant.h"
 
-void acceptor_init(struct acceptor *acceptor, uint32_t id, unsigned learners, uint32_t identity,
-                   enum standing standing)
-{
-    INVARIANT(learners <= PAXOS_MEMBERS_MAX);
-    *acceptor = (struct acceptor){.id = id,
-                                  .identity = identity,
-                                  .standing = standing,
-                                  .learners = learners,
-                                  .patience = ACCEPTOR_PATIENCE,
-                                  .patience_bytes = ACCEPTOR_PATIENCE_BYTES};
-}
-
-void acceptor_restore(struct acceptor *acceptor, const struct paxos_record *record)
-{
-    if (record->type == RECORD_PROMISE) {
-        acceptor->promised = record->ballot;
-    } else if (record->type == RECORD_ACCEPTED) {
-        acceptor->promised = record->ballot;
-        proposal_map_put(&acceptor->accepted, record->instance, record->ballot, record->value);
-    } else if (record->type == RECORD_FORGET) {
-        proposal_map_forget(&acceptor->accepted, record->instance);
-    } else if (record->type == RECORD_MEMBERS) {
-        acceptor->members = *record->members;
-        acceptor->standing = STANDING_NAMED;
-    } else if (record->type == RECORD_BEGUN) {
-        acceptor->standing = STANDING_BEGUN;
-    }
-}
-
-void acceptor_free(struct acceptor *acceptor)
-{
-    proposal_map_free(&acceptor->accepted);
-}
-
-/* ---- the checkpoints of learners ---- */
-
-static uint64_t lowest_checkpoint(const struct acceptor *acceptor)
-{
-    uint64_t lowest = UINT64_MAX;
-
-    for (uint32_t i = 1; i <= acceptor->learners; i++) {
-        if (acceptor->checkpoints[i] < lowest) {
-            lowest = acceptor->checkpoints[i];
-        }
-    }
-    return lowest;
-}
-
-static uint64_t highest_checkpoint(const struct acceptor *acceptor)
-{
-    uint64_t highest = 0;
-
-    for (uint32_t i = 1; i <= acceptor->learners; i++) {
-        if (acceptor->checkpoints[i] > highest) {
-            highest = acceptor->checkpoints[i];
-        }
-    }
-    return highest;
-}
-
-/* ---- the member list ---- */
-
-static void send_members(const struct acceptor *acceptor, enum paxos_type type,
-                         const struct paxos_message *message, struct paxos_actions *out)
-{
-    struct paxos_message *answer =
-        paxos_message_create(type, acceptor->id, (struct ballot){0}, proposal_map_last(&acceptor->accepted));
-
-    answer->identity = acceptor->identity;
-    answer->standing = acceptor->standing;
-    answer->number = highest_checkpoint(acceptor);
-    answer->members = acceptor->members;
-    paxos_send(out, TO_PROPOSERS, message->from, answer);
-}
-
-/* An acceptor adopts only one list: with two, two disjoint majorities could decide. */
-static void receive_list_request(struct acceptor *acceptor, const struct paxos_message *message,
-                                 struct paxos_actions *out)
-{
-    if (acceptor->members.count == 0 && membership_has(&message->members, acceptor->id, acceptor->identity)) {
-        acceptor->members = message->members;
-        acceptor->standing = STANDING_NAMED;
-        paxos_record_members(out, &acceptor->members);
-    }
-    send_members(acceptor, PAXOS_LIST_REPLY, message, out);
-}
-
-/* A proposer names a list in its ballots only after all members have stored that list. */
-static void begin_membership(struct acceptor *acceptor, struct paxos_actions *out)
-{
-    if (acceptor->standing == STANDING_NAMED) {
-        acceptor->standing = STANDING_BEGUN;
-        paxos_record(out, RECORD_BEGUN, (struct ballot){0}, 0, NULL);
-    }
-}
-
-/* Returns the number of members, or 0 if it is unknown. Learners compare it with their own setting. */
-static uint64_t members_known(const struct acceptor *acceptor)
-{
-    return acceptor->standing == STANDING_BEGUN ? acceptor->members.count : 0;
-}
-
-/* True if the message names no list, or names this acceptor's list. An acceptor that a change of members has
- * removed stores the new list, but is not in it, and must not vote. */
-static bool is_addressed(const struct acceptor *acceptor, const struct paxos_message *message)
-{
-    return message->membership == 0 ||
-           (membership_has(&acceptor->members, acceptor->id, acceptor->identity) &&
-            acceptor->members.name == message->membership);
-}
-
-/* ---- phase 1 and 2 ---- */
+/* ---- phase 1 ---- */
 
 /* Tells an outdated proposer the higher ballot (section 2.2, the optimisation of P1a). */
 static void refuse(const struct acceptor *acceptor, const struct paxos_message *message,
@@ -183,6 +72,14 @@ static void receive_prepare(struct acceptor *acceptor, const struct paxos_messag
     paxos_send(out, TO_PROPOSERS, message->ballot.proposer, promise);
 }
 
+/* ---- phase 2 ---- */
+
+/* Returns the number of members, or 0 if it is unknown. Learners compare it with their own setting. */
+static uint64_t members_known(const struct acceptor *acceptor)
+{
+    return acceptor->standing == STANDING_BEGUN ? acceptor->members.count : 0;
+}
+
 /* All accepted values must fit into one Promise, or no proposer could lead again. Checkpoints of learners
  * make room. Earlier instances are always accepted, because learners need them to advance. */
 static bool has_room(const struct acceptor *acceptor, const struct proposal *proposal)
@@ -227,6 +124,8 @@ static void receive_accept(struct acceptor *acceptor, const struct paxos_message
     paxos_send(out, TO_PROPOSERS, message->ballot.proposer, accepted);
 }
 
+/* ---- requests that change nothing ---- */
+
 /* Confirms that no higher ballot was promised here. If a majority confirms that, no later leader exists yet,
  * and this one may answer reads. */
 static void receive_confirm(struct acceptor *acceptor, const struct paxos_message *message,
@@ -250,6 +149,32 @@ static void receive_fetch(const struct acceptor *acceptor, const struct paxos_me
     answer->number = members_known(acceptor);
     add_accepted(acceptor, message->instance, PAXOS_FETCH_MAX, answer);
     paxos_send(out, TO_LEARNERS, message->from, answer);
+}
+
+/* ---- the checkpoints of learners ---- */
+
+static uint64_t lowest_checkpoint(const struct acceptor *acceptor)
+{
+    uint64_t lowest = UINT64_MAX;
+
+    for (uint32_t i = 1; i <= acceptor->learners; i++) {
+        if (acceptor->checkpoints[i] < lowest) {
+            lowest = acceptor->checkpoints[i];
+        }
+    }
+    return lowest;
+}
+
+static uint64_t highest_checkpoint(const struct acceptor *acceptor)
+{
+    uint64_t highest = 0;
+
+    for (uint32_t i = 1; i <= acceptor->learners; i++) {
+        if (acceptor->checkpoints[i] > highest) {
+            highest = acceptor->checkpoints[i];
+        }
+    }
+    return highest;
 }
 
 /* Forgets the instances that every learner has on disk (van Renesse and Altinbuken 2015, section 4.2). A
@@ -280,6 +205,53 @@ static void receive_checkpoint(struct acceptor *acceptor, const struct paxos_mes
         paxos_record(out, RECORD_FORGET, (struct ballot){0}, forgettable, NULL);
     }
 }
+
+/* ---- the member list ---- */
+
+static void send_members(const struct acceptor *acceptor, enum paxos_type type,
+                         const struct paxos_message *message, struct paxos_actions *out)
+{
+    struct paxos_message *answer =
+        paxos_message_create(type, acceptor->id, (struct ballot){0}, proposal_map_last(&acceptor->accepted));
+
+    answer->identity = acceptor->identity;
+    answer->standing = acceptor->standing;
+    answer->number = highest_checkpoint(acceptor);
+    answer->members = acceptor->members;
+    paxos_send(out, TO_PROPOSERS, message->from, answer);
+}
+
+/* An acceptor adopts only one list: with two, two disjoint majorities could decide. */
+static void receive_list_request(struct acceptor *acceptor, const struct paxos_message *message,
+                                 struct paxos_actions *out)
+{
+    if (acceptor->members.count == 0 && membership_has(&message->members, acceptor->id, acceptor->identity)) {
+        acceptor->members = message->members;
+        acceptor->standing = STANDING_NAMED;
+        paxos_record_members(out, &acceptor->members);
+    }
+    send_members(acceptor, PAXOS_LIST_REPLY, message, out);
+}
+
+/* A proposer names a list in its ballots only after all members have stored that list. */
+static void begin_membership(struct acceptor *acceptor, struct paxos_actions *out)
+{
+    if (acceptor->standing == STANDING_NAMED) {
+        acceptor->standing = STANDING_BEGUN;
+        paxos_record(out, RECORD_BEGUN, (struct ballot){0}, 0, NULL);
+    }
+}
+
+/* True if the message names no list, or names this acceptor's list. An acceptor that a change of members has
+ * removed stores the new list, but is not in it, and must not vote. */
+static bool is_addressed(const struct acceptor *acceptor, const struct paxos_message *message)
+{
+    return message->membership == 0 ||
+           (membership_has(&acceptor->members, acceptor->id, acceptor->identity) &&
+            acceptor->members.name == message->membership);
+}
+
+/* ---- the entry points ---- */
 
 static void dispatch(struct acceptor *acceptor, const struct paxos_message *message,
                      struct paxos_actions *out)
@@ -325,4 +297,38 @@ void acceptor_receive(struct acceptor *acceptor, const struct paxos_message *mes
     INVARIANT(ballot_compare(acceptor->promised, promised) >= 0); /* a promise never decreases */
     INVARIANT(acceptor->accepted.forgotten >= forgotten);         /* a forgotten instance never reopens */
     INVARIANT(list == 0 || acceptor->members.name == list);       /* a member list never changes */
+}
+
+void acceptor_init(struct acceptor *acceptor, uint32_t id, unsigned learners, uint32_t identity,
+                   enum standing standing)
+{
+    INVARIANT(learners <= PAXOS_MEMBERS_MAX);
+    *acceptor = (struct acceptor){.id = id,
+                                  .identity = identity,
+                                  .standing = standing,
+                                  .learners = learners,
+                                  .patience = ACCEPTOR_PATIENCE,
+                                  .patience_bytes = ACCEPTOR_PATIENCE_BYTES};
+}
+
+void acceptor_restore(struct acceptor *acceptor, const struct paxos_record *record)
+{
+    if (record->type == RECORD_PROMISE) {
+        acceptor->promised = record->ballot;
+    } else if (record->type == RECORD_ACCEPTED) {
+        acceptor->promised = record->ballot;
+        proposal_map_put(&acceptor->accepted, record->instance, record->ballot, record->value);
+    } else if (record->type == RECORD_FORGET) {
+        proposal_map_forget(&acceptor->accepted, record->instance);
+    } else if (record->type == RECORD_MEMBERS) {
+        acceptor->members = *record->members;
+        acceptor->standing = STANDING_NAMED;
+    } else if (record->type == RECORD_BEGUN) {
+        acceptor->standing = STANDING_BEGUN;
+    }
+}
+
+void acceptor_free(struct acceptor *acceptor)
+{
+    proposal_map_free(&acceptor->accepted);
 }

@@ -5,7 +5,7 @@
 #include "paxos/process/process.h"
 #include "paxos/store/store_backup.h"
 #include "paxos/store/store_disk.h"
-#include "paxos/wire/state_json.h"
+#include "paxos/wire/snapshot_json.h"
 
 /* An answer that waits for the disk. */
 struct store_reply {

@@ -1,57 +1,9 @@
 #include "paxos/wire/state_json.h"
 
-#include "common/base/words.h"
 #include "common/memory.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-
-#pragma GCC diagnostic error "-Wswitch" /* a new type of command must get its case */
-
-#define TIMESTAMP_MAX 9007199254740992.0 /* 2^53, the largest integer that JSON readers represent exactly */
-#define SESSIONS_PAGE 8192               /* remembered commands in one page */
-
-/* ---- the state ---- */
-
-uint64_t learner_state_timestamp(const struct paxos_operation *operation)
-{
-    char digits[OPERATION_TIMESTAMP_MAX + 1];
-    size_t length = operation->timestamp.length;
-
-    if (length == 0 || length >= sizeof digits) {
-        return 0;
-    }
-    memcpy(digits, operation->timestamp.bytes, length);
-    digits[length] = '\0';
-    bool is_in_seconds = operation->message_uuid.length > 0; /* as in the messages of parts 1 to 4 */
-    double ms = strtod(digits, NULL) * (is_in_seconds ? 1000 : 1);
-    return ms >= 0 && ms <= TIMESTAMP_MAX ? (uint64_t)ms : 0;
-}
-
-uint64_t learner_state_apply(struct learner_state *state, const struct paxos_operation *operation)
-{
-    state->commands++;
-    switch (operation->type) {
-    case COMMAND_SET:
-        break;
-    case COMMAND_GET:
-    case COMMAND_PRINT:
-    case COMMAND_RULE:
-        return 0;
-    }
-    state->writes++;
-    resources_set(&state->resources, &(struct resource){.name = operation->resource,
-                                                        .data = operation->data,
-                                                        .version = state->writes,
-                                                        .timestamp = learner_state_timestamp(operation)});
-    return state->writes;
-}
-
-void learner_state_free(struct learner_state *state)
-{
-    resources_free(&state->resources);
-    *state = (struct learner_state){0};
-}
 
 /* ---- parsing writes ---- */
 
@@ -184,8 +136,8 @@ bool writes_put(struct buffer *out, const struct resource *first, bool with_data
     return write == NULL;
 }
 
-static int writes_find_page(const struct resources *resources, const struct json_object *question,
-                            const struct resource **first, struct error *error)
+int writes_find_page(const struct resources *resources, const struct json_object *question,
+                     const struct resource **first, struct error *error)
 {
     const struct json_member *name = json_object_get(question, "resource");
     uint64_t after = 0;
@@ -330,157 +282,4 @@ int reads_answer(const struct resources *resources, const struct json_object *qu
 int reads_check(const struct json_object *question, struct json_object *item, struct error *error)
 {
     return each_read(NULL, question, item, NULL, error);
-}
-
-/* ---- sending snapshots ---- */
-
-/* Appends an unsigned 64-bit number. It runs for every command and store, so it avoids printf. Without its
- * last digit, the number fits into an int64_t. */
-static void put_hash(struct buffer *out, const char *before, uint64_t hash)
-{
-    buffer_add_string(out, before);
-    if (hash >= 10) {
-        buffer_add_int(out, (int64_t)(hash / 10));
-    }
-    buffer_add_char(out, (char)('0' + hash % 10));
-}
-
-/* Returns the number of the last session written. */
-static uint64_t put_sessions(struct buffer *out, const struct sessions *sessions, uint64_t after)
-{
-    uint64_t first = after < sessions->forgotten ? sessions->forgotten + 1 : after + 1;
-    uint64_t last = sessions->noted;
-
-    if (first <= last && last - first >= SESSIONS_PAGE) {
-        last = first + SESSIONS_PAGE - 1;
-    }
-    buffer_add_format(out,
-                      ",\"noted\":%" PRIu64 ",\"forgotten\":%" PRIu64 ",\"from\":%" PRIu64 ",\"sessions\":[",
-                      sessions->noted, sessions->forgotten, first);
-    for (uint64_t i = first; i <= last; i++) {
-        struct session session = sessions_get(sessions, i);
-        put_hash(out, i > first ? "," : "", session.client);
-        put_hash(out, ",", session.timestamp);
-    }
-    buffer_add_char(out, ']');
-    return last;
-}
-
-int snapshot_put_page(struct buffer *out, uint32_t learner, uint64_t instance,
-                      const struct learner_state *state, const struct sessions *sessions,
-                      const struct json_object *question, struct error *error)
-{
-    const struct resource *first = NULL;
-    uint64_t noted = 0;
-
-    if (writes_find_page(&state->resources, question, &first, error) != 0 ||
-        field_optional(question, "noted", 0, PAXOS_INSTANCE_MAX, &noted, error) != 0) {
-        return error->code;
-    }
-    buffer_add_format(out,
-                      "{\"learnerId\":%u,\"instanceId\":%" PRIu64 ",\"commands\":%" PRIu64
-                      ",\"first\":1,\"last\":%" PRIu64,
-                      learner, instance, state->commands, state->writes);
-    bool part = !writes_put(out, first, true);
-    part |= put_sessions(out, sessions, noted) < sessions->noted;
-    buffer_add_format(out, ",\"part\":%s}", part ? "true" : "false");
-    return 0;
-}
-
-/* ---- receiving snapshots ---- */
-
-void snapshot_free(struct snapshot *snapshot)
-{
-    learner_state_free(&snapshot->state);
-    sessions_free(&snapshot->sessions);
-    writes_free(&snapshot->writes);
-    *snapshot = (struct snapshot){0};
-}
-
-void snapshot_put_question(struct buffer *out, const struct snapshot *snapshot)
-{
-    const struct resources *resources = &snapshot->state.resources;
-    struct text newest = resources->first != NULL ? resources->first->prev->name : text_of("");
-
-    json_add_int(out, "{\"after\":", (int64_t)resources_version(resources));
-    json_add_int(out, ",\"noted\":", (int64_t)snapshot->sessions.noted);
-    json_add_string(out, ",\"resource\":", newest);
-    buffer_add_char(out, '}');
-}
-
-static int take_sessions(struct snapshot *snapshot, const struct json_object *page, struct error *error)
-{
-    struct json_scan items = {0};
-    struct text client, timestamp;
-    struct session session;
-    uint64_t from = 0;
-
-    if (field_number(page, "from", 1, PAXOS_INSTANCE_MAX, &from, error) != 0 ||
-        field_array(page, "sessions", &items, error) != 0) {
-        return error->code;
-    }
-    if (snapshot->sessions.noted == 0) {
-        sessions_forget(&snapshot->sessions, from - 1);
-    }
-    if (from != snapshot->sessions.noted + 1) {
-        return error_set(error, ERROR_FIELD_VALUE, "the list of recent commands is incomplete");
-    }
-    while (field_next(&items, &client)) {
-        if (!field_next(&items, &timestamp) || !field_item_number(client, &session.client) ||
-            !field_item_number(timestamp, &session.timestamp) ||
-            !sessions_note(&snapshot->sessions, session.client, session.timestamp)) {
-            return error_set(error, ERROR_FIELD_VALUE,
-                             "the list of recent commands has a gap or a duplicate");
-        }
-    }
-    return 0;
-}
-
-static int take_resources(struct snapshot *snapshot, const struct json_object *page, struct error *error)
-{
-    struct writes *writes = &snapshot->writes;
-    struct resources *resources = &snapshot->state.resources;
-    int code = writes_read(writes, page, true, error);
-
-    for (size_t i = 0; code == 0 && i < writes->count; i++) {
-        const struct resource *item = &writes->items[i];
-        if (item->version <= resources_version(resources) || item->version > writes->last) {
-            return error_set(error, ERROR_FIELD_VALUE, "a version is out of order");
-        }
-        resources_set(resources, item);
-    }
-    return code;
-}
-
-/* The snapshot takes its counters from the last page. If the sender went back to an older state between two
- * pages, a rewritten resource may be in neither, so that is an error. */
-static int take_numbers(struct snapshot *snapshot, const struct json_object *page, struct error *error)
-{
-    struct learner_state *state = &snapshot->state;
-    uint64_t before = snapshot->instance;
-    uint64_t noted = 0;
-
-    snapshot->whole = false;
-    if (field_number(page, "instanceId", 0, PAXOS_INSTANCE_MAX, &snapshot->instance, error) != 0 ||
-        field_number(page, "commands", 0, PAXOS_INSTANCE_MAX, &state->commands, error) != 0 ||
-        field_number(page, "noted", 0, PAXOS_INSTANCE_MAX, &noted, error) != 0) {
-        return error->code;
-    }
-    state->writes = snapshot->writes.last;
-    snapshot->whole = !snapshot->writes.part;
-    bool fits = noted == snapshot->sessions.noted && state->writes <= state->commands &&
-                resources_version(&state->resources) == state->writes;
-    if (snapshot->instance < before || (snapshot->whole && !fits)) {
-        return error_set_because(error, ERROR_FIELD_VALUE, N_("its counters are inconsistent"),
-                                 "the snapshot of another learner");
-    }
-    return 0;
-}
-
-int snapshot_take_page(struct snapshot *snapshot, const struct json_object *page, struct error *error)
-{
-    if (take_sessions(snapshot, page, error) != 0 || take_resources(snapshot, page, error) != 0) {
-        return error->code;
-    }
-    return take_numbers(snapshot, page, error);
 }

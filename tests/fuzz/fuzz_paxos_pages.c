@@ -1,5 +1,5 @@
 /* Batches and pages of writes, reads and snapshots. A valid one survives being written and read again. */
-#include "paxos/wire/state_json.h"
+#include "paxos/wire/snapshot_json.h"
 #include "tests/fuzz/fuzz.h"
 
 static struct json_object object, again;

@@ -1,6 +1,6 @@
-/* paxos/wire/state_json: a learner's state is transferred page by page, while the sender applies more
+/* paxos/wire/snapshot_json: a learner's state is transferred page by page, while the sender applies more
  * commands. */
-#include "paxos/wire/state_json.h"
+#include "paxos/wire/snapshot_json.h"
 
 #include "tests/unit/unit.h"
 
