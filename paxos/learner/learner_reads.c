@@ -1,5 +1,8 @@
 /* Reads at a learner. A read waits until its instance is applied. With cluster stores it also waits until
- * they have the writes, and then one store answers it. */
+ * they have the writes, and then one store answers it.
+ *
+ * Until the acceptors have confirmed its cluster id, a learner answers only stale reads, from its own state.
+ */
 #include "paxos/learner/learner_process.h"
 
 #include "common/memory.h"
@@ -151,7 +154,8 @@ static void advance(struct learner_process *learner, struct learner_read *read, 
         fail(learner, read, HTTP_UNAVAILABLE, why.text);
         return;
     }
-    if (applied && !learner->process.cluster_store) {
+    bool uses_stores = learner->process.cluster_store && !learner->process.peers.is_quarantined;
+    if (applied && !uses_stores) {
         answer(learner, read);
         return;
     }
@@ -196,6 +200,9 @@ int learner_post_read(struct process_request *request)
     if (field_optional(request->object, "instanceId", 0, PAXOS_INSTANCE_MAX, &instance, error) != 0 ||
         reads_check(request->object, &learner->reads.item, error) != 0) {
         return error->code;
+    }
+    if (learner->process.peers.is_quarantined && !field_is_true(request->object, "stale")) {
+        return process_fail(request, HTTP_UNAVAILABLE, CLUSTER_ID_UNCONFIRMED);
     }
     if (learner->reads.count >= WAITING_MAX || learner->reads.bytes + request->body.length > WAITING_BYTES) {
         return process_fail(request, HTTP_UNAVAILABLE, "too many reads are already waiting");

@@ -15,8 +15,9 @@
 
 #define HEADER        "ordem-cluster"
 #define ID_MAX        (INT64_C(1) << 53)
-#define FILE_MAX      64 /* bytes */
-#define ASK_EVERY_MS  100
+#define FILE_MAX      64   /* bytes */
+#define ASK_EVERY_MS  100  /* until a majority has confirmed the id */
+#define ASK_AGAIN_MS  2000 /* afterwards */
 #define ANSWER_MS     2000
 #define WARN_AFTER_MS 5000
 
@@ -82,6 +83,14 @@ bool cluster_id_differs(const struct cluster_id *cluster, struct text headers)
 
 /* ---- the verdict of a majority ---- */
 
+static _Noreturn void exit_with(struct paxos_process *process, const struct error *error)
+{
+    log_say(&process->log, LOG_ERROR, "stop", "%s", error->text);
+    log_flush(&process->log);
+    fprintf(stderr, "paxos %s: %s\n", process->role->name, error->words);
+    process_abort(process);
+}
+
 static _Noreturn void exit_as_stranger(struct paxos_process *process)
 {
     struct error error;
@@ -97,28 +106,41 @@ static _Noreturn void exit_as_stranger(struct paxos_process *process)
                   "this member",
                   process->folder);
     }
-    log_say(&process->log, LOG_ERROR, "stop", "%s", error.text);
-    log_flush(&process->log);
-    fprintf(stderr, "paxos %s: %s\n", process->role->name, error.words);
-    process_abort(process);
+    exit_with(process, &error);
 }
 
-/* `last` is the majority's last instance. No later one is decided, so data that is further ahead comes from
- * another cluster, even if it has no id. */
-static void join(struct paxos_process *process, uint64_t id, uint64_t last)
+/* `last` is the majority's last instance. Each majority has a vote for every decided instance, so the data
+ * that a member had before it asked is never further ahead, unless the acceptors have lost votes. */
+static void check_claim(struct paxos_process *process, uint64_t id, uint64_t last)
 {
-    struct cluster_id *cluster = &process->cluster;
-    bool has_id = cluster->value != 0;
+    const struct cluster_id *cluster = &process->cluster;
+    bool is_ahead = cluster->claim.applied > last;
     struct error error;
 
-    if (has_id ? cluster->value != id : cluster->claim.applied > last) {
+    if (cluster->value != 0 ? cluster->value != id : is_ahead) {
         exit_as_stranger(process);
     }
-    if (!has_id && cluster_id_write(process->folder, process->role->name, id, &error) != 0) {
+    if (is_ahead) {
+        error_set(
+            &error, ERROR_CONFIG,
+            "%.100s has writes that most acceptors lack: restart them with their newest folders; or, to "
+            "start afresh, stop all members and delete their folders",
+            process->folder);
+        exit_with(process, &error);
+    }
+}
+
+static void join(struct paxos_process *process, uint64_t id)
+{
+    struct cluster_id *cluster = &process->cluster;
+    struct error error;
+
+    if (cluster->value == 0 && cluster_id_write(process->folder, process->role->name, id, &error) != 0) {
         log_say(&process->log, LOG_WARNING, "fault", "%s", error.text); /* the next start tries again */
     }
     use_id(process, id);
-    cluster_id_close(cluster);
+    cluster->has_joined = true;
+    uv_timer_set_repeat(&cluster->timer, ASK_AGAIN_MS);
     process->peers.is_quarantined = false;
     if (process->role->on_joined != NULL) {
         process->role->on_joined(process->owner);
@@ -137,14 +159,19 @@ static void count_witnesses(struct paxos_process *process, uint64_t id)
             last = MAX(last, cluster->witnesses[i].instance);
         }
     }
-    if (agreeing >= members_majority(cluster->witness_count)) {
-        join(process, id, last);
+    if (agreeing < members_majority(cluster->witness_count)) {
+        return;
+    }
+    check_claim(process, id, last);
+    if (!cluster->has_joined) {
+        join(process, id);
     }
 }
 
 /* ---- asking the acceptors ---- */
 
-/* These calls bypass peers.h: they precede the protocol, so they are neither counted nor disturbed. */
+/* These calls bypass peers.h: they are not part of the protocol, so they are neither counted nor disturbed.
+ */
 
 static void read_answer(struct cluster_witness *witness, struct text body)
 {
@@ -166,6 +193,7 @@ static void on_answer(struct http_call *call, const struct http_response *respon
     struct cluster_witness *witness = container_of(call, struct cluster_witness, call);
 
     witness->is_asked = false;
+    witness->id = 0; /* an acceptor that has stopped no longer counts */
     if (response->status != HTTP_OK || !witness->process->cluster.is_asking) {
         return;
     }

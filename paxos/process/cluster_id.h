@@ -3,7 +3,8 @@
  * The id of a cluster is the name of its first member list (paxos/rules/membership.h). A member stores it
  * beside its data, as in DATA_DIR/learner.cluster. At its start, it asks the acceptors for their id until a
  * majority agrees. If its data has another id, it exits. A member without data, or with data from a version
- * without ids, adopts the majority's id.
+ * without ids, adopts the majority's id. It then keeps asking, less often, because the acceptors may start
+ * afresh while it runs.
  *
  * A running member may also be named in another cluster's lists. So requests between members carry the id in
  * a header, and the receiver refuses a different one. It serves requests without that header. */
@@ -12,6 +13,9 @@
 
 #include "common/net/http/http_client.h"
 #include "paxos/rules/membership.h"
+
+#define CLUSTER_ID_UNCONFIRMED                                                                               \
+    "this member is waiting for a majority of the acceptors to confirm its cluster id"
 
 struct paxos_process;
 
@@ -38,7 +42,7 @@ struct cluster_id {
     /* Private. */
 
     struct cluster_claim claim;
-    bool is_asking, has_warned;
+    bool is_asking, has_joined, has_warned;
     uv_timer_t timer;
     struct cluster_witness witnesses[PAXOS_MEMBERS_MAX];
     unsigned witness_count;

@@ -342,6 +342,13 @@ static const struct process_route *find_route(const struct process_route *route,
     return NULL;
 }
 
+/* Members exchange their data by POST. */
+static bool is_barred_by_quarantine(const struct paxos_process *process, const struct process_route *route)
+{
+    return process->peers.is_quarantined && route != NULL && strcmp(route->method, "POST") == 0 &&
+           !route->checks_quarantine;
+}
+
 void process_serve(struct paxos_process *process, struct http_exchange *exchange,
                    const struct http_request *asked)
 {
@@ -363,9 +370,8 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
         http_fail(exchange, HTTP_FORBIDDEN, "requests from a page of another site are not allowed");
     } else if (cluster_id_differs(&process->cluster, asked->headers)) {
         http_fail(exchange, HTTP_PRECONDITION_FAILED, "this member belongs to another cluster");
-    } else if (process->peers.is_quarantined && text_is(asked->method, "POST")) {
-        http_fail(exchange, HTTP_UNAVAILABLE,
-                  "this member is waiting for a majority of the acceptors to confirm its cluster id");
+    } else if (is_barred_by_quarantine(process, request.route)) {
+        http_fail(exchange, HTTP_UNAVAILABLE, CLUSTER_ID_UNCONFIRMED);
     } else if (request.route == NULL && allowed->length > 0) {
         http_add_header(exchange, "Allow", buffer_text(allowed));
         fail_with_example(&request, HTTP_METHOD_NOT_ALLOWED, "this path does not support that method");

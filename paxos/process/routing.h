@@ -32,6 +32,7 @@ struct process_route {
     process_handler *handle;
     int type;                  /* distinguishes routes that share a handler */
     bool reads_json;           /* the process parses the body for the handler */
+    bool checks_quarantine;    /* the handler decides what a quarantined member answers */
     const char *without_debug; /* the refusal, if the route needs DEBUG=true */
 };
 

@@ -191,6 +191,9 @@ static void send_batch(struct proposer_process *proposer, struct client_read *re
 
     *batch = (struct read_batch){.tag = ++proposer->reads.last_tag, .reads = reads};
     json_add_int(&batch->body, "{\"instanceId\":", (int64_t)instance);
+    if (reads->is_stale) { /* such a read is alone in its batch */
+        buffer_add_string(&batch->body, ",\"stale\":true");
+    }
     for (const struct client_read *read = reads; read != NULL; read = read->next) {
         buffer_add_string(&batch->body, read == reads ? ",\"reads\":[" : ",");
         if (read->resource.bytes != NULL) {

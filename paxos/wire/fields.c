@@ -134,3 +134,10 @@ bool field_next(struct json_scan *items, struct text *item)
 {
     return json_scan_item(items) && json_scan_skip(items, item);
 }
+
+bool field_is_true(const struct json_object *object, const char *name)
+{
+    const struct json_member *member = json_object_get(object, name);
+
+    return member != NULL && member->kind == JSON_BOOLEAN && text_is(member->text, "true");
+}

@@ -34,4 +34,7 @@ bool field_next(struct json_scan *items, struct text *item);
 /* Parses an item as a whole number. Returns false for any other item. */
 bool field_item_number(struct text item, uint64_t *number);
 
+/* False if the member is missing, or is anything but `true`. */
+bool field_is_true(const struct json_object *object, const char *name);
+
 #endif

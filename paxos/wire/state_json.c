@@ -10,11 +10,6 @@
 const char *const store_answer_names[] = {
     [STORE_READY] = "ready", [STORE_BUSY] = "busy", [STORE_DONE] = "done", [STORE_UNKNOWN] = "unknown"};
 
-static bool is_true(const struct json_member *member)
-{
-    return member != NULL && member->kind == JSON_BOOLEAN && text_is(member->text, "true");
-}
-
 /* Appends the name, a NUL and the data to `bytes`. The pointers are set later, because `bytes` may still
  * move. */
 static int read_one(struct writes *writes, const struct json_object *object, bool with_data,
@@ -55,7 +50,7 @@ static int read_batch(struct writes *writes, const struct json_object *body, boo
         field_array(body, "writes", &items, error) != 0) {
         return error->code;
     }
-    writes->part = is_true(part);
+    writes->part = field_is_true(body, "part");
     while (field_next(&items, &item)) {
         if (writes->count == WRITES_MAX) {
             return error_set(error, ERROR_TOO_LONG, "writes has more than %d items", WRITES_MAX);
@@ -199,7 +194,7 @@ static int read_item(struct text text, struct json_object *item, struct text *na
     int code = json_object_read(item, text, error);
 
     *name = (struct text){0};
-    if (code != 0 || is_true(json_object_get(item, "all"))) {
+    if (code != 0 || field_is_true(item, "all")) {
         return code;
     }
     return field_resource(item, name, error);

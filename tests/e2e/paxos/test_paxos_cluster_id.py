@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from ordem import LIMIT, wait_until
-from paxos import Cluster
+from paxos import Cluster, ballot_of
 from released import unpack
 from tap import main
 
@@ -96,6 +96,67 @@ def test_data_without_an_id_is_refused_if_it_is_ahead_of_the_acceptors():
         copy_folder(learner, theirs)
         id_file(learner).unlink()
         expect_refusal(learner.start())
+
+
+def test_members_that_slept_while_the_others_started_afresh_exit():
+    with used_cluster("old", 3) as cluster:
+        forgotten = [cluster.proposers[1], cluster.learners[1], cluster.stores[1]]
+        others = [member for member in cluster.all() if member not in forgotten]
+        for member in forgotten:
+            member.pause()
+        for member in others:
+            member.kill()
+            shutil.rmtree(member.folder)
+        cluster.start(*others)
+        wait_until(lambda: ballot_of(cluster.proposers[0]), "a leader of the new cluster")
+        for member in forgotten:
+            member.resume()
+            expect_refusal(member)
+        cluster.write("x", "new")
+        assert cluster.read("x")["value"] == "new"
+
+
+def test_no_new_cluster_starts_beside_a_running_learner_of_the_old_one():
+    with Cluster(proposers=1, acceptors=1, learners=1) as cluster:
+        acceptor, proposer = cluster.acceptors[0], cluster.proposers[0]
+        cluster.start().write("x", 1)
+        cluster.read("x")
+        for member in acceptor, proposer:
+            member.kill()
+            shutil.rmtree(member.folder)
+        cluster.start(acceptor)
+        wait_until(lambda: acceptor.post("/members", {"proposerId": 1})[1]["applied"], "a checkpoint")
+        cluster.start(proposer)
+        wait_until(lambda: "or delete all members' data" in proposer.screen(), "the remedy")
+        assert ballot_of(proposer) is None
+
+
+def test_a_restarted_minority_answers_only_stale_reads():
+    with used_cluster("kept", 2) as cluster:
+        stop(cluster)
+        learner = cluster.learners[1]
+        cluster.start(cluster.acceptors[2], learner, cluster.stores[1], cluster.proposers[1])
+        _, reply = cluster.propose({"operation": "GET", "resource": "x"}, "?stale=true")
+        assert (reply["status"], reply["value"]) == ("stale", "kept"), reply
+        assert learner.post("/read", {"instanceId": 0, "reads": [{"resource": "x"}]})[0] == 503
+
+
+def test_a_learner_exits_if_the_acceptors_have_older_copies_of_their_folders():
+    with Cluster(proposers=1, acceptors=1, learners=1) as cluster:
+        acceptor, learner = cluster.acceptors[0], cluster.learners[0]
+        cluster.start().write("x", 1)
+        wait_for_ids(cluster)
+        stop(cluster)
+        copy = shutil.copytree(acceptor.folder, f"{cluster.folder}/copy")
+        cluster.start().write("x", 2)
+        cluster.read("x")
+        stop(cluster)
+
+        shutil.rmtree(acceptor.folder)
+        shutil.move(copy, acceptor.folder)
+        cluster.start(acceptor)
+        assert learner.start().process.wait(LIMIT) == 1
+        assert "has writes that most acceptors lack" in learner.events("stop")[-1]["message"]
 
 
 def test_data_of_a_release_gets_an_id_and_keeps_it():
