@@ -227,7 +227,7 @@ void world_heal(void)
     unsigned calm = 0;
 
     world.healing = true;
-    RECORD(RECORD_MAIN, _("the faults stop"));
+    RECORD(RECORD_MAIN, _("from now on, a majority stays healthy"));
     for (unsigned i = 0; i < WORLD_PROPOSERS; i++) {
         if (world.proposers[i].knows_one) { /* the restart corrects its settings */
             member_crash(&world.proposers[i], 0);
@@ -252,6 +252,6 @@ void world_heal(void)
         RECORD(RECORD_MAIN, _("much later:"));
         record_state();
         recorder_violation(PAXOS_LIVENESS,
-                           _("the faults have stopped, but clients still wait, or replicas differ"));
+                           _("a majority is healthy, but clients still wait, or replicas differ"));
     }
 }

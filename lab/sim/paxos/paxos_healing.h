@@ -1,4 +1,4 @@
-/* The end of a random schedule for Paxos: the faults stop, and the cluster must finish its work. */
+/* The end of a random schedule for Paxos: a majority becomes healthy, and must finish its work. */
 #ifndef ORDEM_SIMULATED_PAXOS_HEALING_H
 #define ORDEM_SIMULATED_PAXOS_HEALING_H
 
