@@ -8,6 +8,8 @@
  * instance, as the ballot's owner proposes only one. It votes only within its own member list (membership.h).
  * Does not guarantee: that a value is decided, which takes a majority.
  *
+ * See "Why a promise is on disk" in paxos/how-it-works.md.
+ *
  * To break it: drop the paxos_record in hold_promise. `make sim` then restarts an acceptor between a Prepare
  * and an older Accept. */
 #include "paxos/rules/acceptor.h"

@@ -10,6 +10,8 @@
  * leads. Safety does not depend on this rule. Does not guarantee: a stable leader if no proposer can be
  * reached by all others.
  *
+ * See "Why followers call their leader" in paxos/how-it-works.md.
+ *
  * To break it: let contact_admit return true, however many probes are unanswered. */
 #include "paxos/rules/contact.h"
 

@@ -10,6 +10,8 @@
  * writes are in the Paxos log. After a crash any learner sends the same writes with the same numbers, and
  * stores apply each once. Two coordinators may run at the same time, with different live stores.
  *
+ * See "Why two-phase commit does not block here" in paxos/how-it-works.md.
+ *
  * To break it: let coordinator_rejoin accept a store without comparing its last write. */
 #include "paxos/rules/coordinator.h"
 

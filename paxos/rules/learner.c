@@ -8,6 +8,8 @@
  * their votes make no majority, it needs a snapshot from another learner or a store. The last resort for such
  * votes is the leader, which must then run phase 1 again.
  *
+ * See "Why a retry takes effect once" in paxos/how-it-works.md.
+ *
  * To break it: in count_accepted, keep the first value, and count acceptors whatever `order` is. */
 #include "paxos/rules/learner.h"
 

@@ -10,6 +10,8 @@
  * that only one proposer believes it leads. Two may duel. Random time-outs make long duels unlikely, and
  * safety does not depend on them (Fischer, Lynch and Paterson 1985: no rule could promise more).
  *
+ * See "What Paxos assumes" in paxos/how-it-works.md.
+ *
  * To break it: in receive_promise, begin to lead with the first promise. */
 #include "common/invariant.h"
 #include "paxos/rules/proposer_parts.h"

@@ -9,6 +9,8 @@
  * only once (a client may ask two leaders; learners apply it once), nor that its proposals are decided at
  * all.
  *
+ * See "The invariants" in paxos/how-it-works.md.
+ *
  * To break it: give add_slot NULL instead of the value that leader_begin found. */
 #include "paxos/rules/proposer_parts.h"
 

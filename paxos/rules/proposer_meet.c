@@ -9,6 +9,8 @@
  * is no longer counted. Does not guarantee: that a new cluster starts while one acceptor is down. Acceptors
  * of a version without lists are counted unchecked, and so are old disks while a minority of them is down.
  *
+ * See "Why acceptors have a member list" in paxos/how-it-works.md.
+ *
  * To break it: let judge return VERDICT_UNCHECKED, whatever the answers. */
 #include "common/invariant.h"
 #include "paxos/rules/proposer_parts.h"

@@ -8,6 +8,8 @@
  * Guarantees: a read sees every write that was answered before it began, whatever clocks do. Does not
  * guarantee: an answer if the noted instance is never decided. The client then asks again.
  *
+ * See "Why a read is linearizable" in paxos/how-it-works.md.
+ *
  * To break it: answer in proposer_read at once, and let another proposer take over unnoticed. */
 #include "paxos/rules/proposer_parts.h"
 

@@ -8,6 +8,8 @@
  * it learns the outcome. But the writes are in the Paxos log, so any learner can report it, and a coordinator
  * that dies between the phases blocks no store (Gray and Lamport 2006, "Consensus on Transaction Commit").
  *
+ * See "Why two-phase commit does not block here" in paxos/how-it-works.md.
+ *
  * To break it: leave the comparison with `version` in store_prepare out, and let a prepare come late. */
 #include "paxos/rules/store.h"
 

@@ -8,6 +8,8 @@
  * is interrupted; it can then be repeated. Does not guarantee: safety if an acceptor whose disk was not named
  * runs meanwhile.
  *
+ * See "Why acceptors have a member list" in paxos/how-it-works.md.
+ *
  * To break it: in add_state, store the proposal without comparing ballots. */
 #include "paxos/rules/succession.h"
 

@@ -140,6 +140,8 @@ def type_all(found):
             if "localhost:8001" in typed[0] and len(cluster.processes) == 5:
                 cluster.start("proposer")
                 wait_until(lambda: cluster.answers(8001, "/leader-status"), "a leader")
+            if "warning" in answered[0]:  # the page says to stop the proposer
+                cluster.processes[-1].kill()
             for line, wanted in zip(typed, answered):
                 check_line(cluster, line, json.loads(wanted))
 
