@@ -67,6 +67,7 @@ MACHINES = "docs/machines.md"
 PARTE2 = "parte2-multipub/README.md"
 RECOVERY = "docs/recovery.md"
 PAXOS = "paxos/README.md"
+PAXOS_RARE = "paxos/reference.md"
 CHAT = "parte5-chat/README.md"
 LOST_LINK = '"event":"(disconnect|unreachable)"'
 NO_ANSWER = "no answer"  # from a client; on a volume, a follower has no link that it could lose
@@ -75,7 +76,7 @@ NO_ANSWER = "no answer"  # from a client; on a volume, a follower has no link th
 
 CLOSED_FIRST = Excuse(MACHINES, "the other machines cannot use the system", LOST_LINK, others, others)
 CLOSED_LEARNER = Excuse(
-    PAXOS, "drops the connections to an acceptor, learner", '"disconnect","peer":"learner', stale=itself
+    PAXOS_RARE, "drops the connections to an acceptor, learner", '"disconnect","peer":"learner', stale=itself
 )
 CLOSED_SERVER = Excuse(CHAT, "| a firewall blocks a server's port |", "open TCP port 556")
 MOVED_FIRST = Excuse(MACHINES, "| a broker, or most of the acceptors |", LOST_LINK, every, every)
@@ -107,7 +108,7 @@ FOREIGN_LEADER = Excuse(
     survivors=foreign_writes,
     takes_foreign_data=True,
 )
-FOREIGN_MEMBER = Excuse(PAXOS, "with another cluster's data |", "another cluster.*afresh", stale=itself)
+FOREIGN_MEMBER = Excuse(PAXOS_RARE, "with another cluster's data |", "another cluster.*afresh", stale=itself)
 FOREIGN_SERVER = Excuse(CHAT, "| a server has another chat's data |", "another chat.*afresh", stale=itself)
 FOREIGN_VOLUME = Excuse("parte5-chat/operating.md", "wait for that volume", "another volume", stale=itself)
 
