@@ -38,8 +38,8 @@ static const struct story {
                              N_("only the leader takes writes"), FINDING_REFUSED},
     [EXPERIMENT_CRASH] = {N_("Then the leader is killed, and stays dead. A client writes y = 3."),
                           N_("a new leader takes the write"), N_("no process takes over: writes stop"),
-                          N_("writes continue after the leader dies (failover)"),
-                          N_("one crash stops all writes"), FINDING_UNDELIVERED},
+                          N_("a dead leader is replaced (failover)"), N_("one crash stops all writes"),
+                          FINDING_UNDELIVERED},
 };
 
 static const struct story *story_of(const struct sides *sides, enum side_stage stage)

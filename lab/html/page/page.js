@@ -197,10 +197,12 @@ class Page {
     return (await Promise.all(this.shown.map(find))).filter((path) => path !== null);
   }
 
-  /* Opens on the first of these that the runs have: a staged race, a counterexample, a write. */
+  /* Opens on the first of these that the runs have: a staged race or partition, a counterexample, a write. */
   async showFirstView() {
     const races = await this.findPaths(findStagedRace);
     if (races.length > 0) return this.view.focusPaths(races);
+    const partitions = await this.findPaths(findStagedPartition);
+    if (partitions.length > 0) return this.view.focusPaths(partitions);
     const run = this.shown.find((each) => each.verdicts.some(hasCounterexample));
     if (run !== undefined) return this.focusVerdict(run, mostInstructiveVerdict(run.verdicts));
     const paths = await this.findPaths(findPlainPath);

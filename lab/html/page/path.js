@@ -1,4 +1,4 @@
-/* Finds what a diagram opens on: a staged race, a counterexample, or the path of one write. */
+/* Finds what a diagram opens on: a staged race or partition, a counterexample, or the path of one write. */
 
 /**
  * @typedef {{number: number, type: string, key: ?string, value: ?string}} Command
@@ -243,4 +243,27 @@ async function findStagedRace(run) {
     }
   }
   return null;
+}
+
+/* ---- a staged partition ---- */
+
+/**
+ * Returns null unless the run has just two writes, and both began during a partition.
+ * @param {Run} run
+ */
+async function findStagedPartition(run) {
+  const partition = networkWindows(run).find(({ cut }) => cut);
+  if (partition === undefined) return null;
+  const writes = await firstWritesOf(run);
+  const isInside = ({ t }) => partition.from <= t && t <= partition.to;
+  if (writes.length !== 2 || !writes.every(({ steps }) => isInside(steps[0]))) return null;
+
+  const sentences = writes.map((write) => {
+    const hasAnswer = stepsOf(write, "complete").some(isInside);
+    return word(hasAnswer ? "cut_answered" : "cut_waits", isolated(labelOf(write.command)));
+  });
+  const path = new Path(run, writes, word("cut"), sentences);
+  path.verdict = run.verdicts.find((verdict) => path.explains(verdict));
+  if (path.verdict !== undefined) path.sentences.push(path.verdict.story);
+  return path;
 }

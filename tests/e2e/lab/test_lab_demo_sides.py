@@ -144,7 +144,7 @@ def long_the_stronger_part_may_come_first():
 
 def long_the_screens_fit_in_portuguese():
     parts = ["parte1", "parte2", "parte3", "parte4", "paxos"]
-    for pair in zip(parts, parts[1:]):
+    for pair in [*zip(parts, parts[1:]), ("parte3", "paxos"), ("paxos", "parte3")]:
         assert " ganha: " in show(*pair, LC_ALL="pt_BR.UTF-8")
     assert "maioria" in show("parte5", "paxos", LC_ALL="pt_BR.UTF-8")
 

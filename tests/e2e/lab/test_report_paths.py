@@ -318,5 +318,12 @@ def long_the_demo_of_two_parts_opens_on_both_races():
     assert "learner-3 receives x=2 first" in second and "Both deliver x=1 first" in second, second
 
 
+def long_the_demo_of_a_partition_opens_on_both_writes_of_each_part():
+    browser = open_on_projector(report_of("parte5 paxos", "demo"))
+    chat, paxos = texts_of(browser, ".story")
+    assert chat.count("is answered") == 2 and "ends without it" in chat, chat
+    assert "k2=B is answered" in paxos and "k1=A gets no answer" in paxos, paxos
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

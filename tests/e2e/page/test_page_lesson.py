@@ -119,6 +119,8 @@ def long_the_same_choices_lead_through_all_steps():
     lesson.press("main")
     play_the_last_step(lesson)
     assert page.texts("#onward-recap td b") == [re.search(r"×(\d+)", each)[1] for each in results]
+    dots = "return [...document.querySelectorAll('#onward .bar')].map((e) => e.offsetWidth / e.offsetHeight)"
+    assert lesson.run(dots) == list(map(int, page.texts("#onward-recap td b")))
     page.press("#onward-close")
     assert not page.is_shown("#onward")
 
