@@ -121,7 +121,7 @@ struct model {
     uint64_t needed;   /* the servers that end an outage */
     uint64_t away;     /* the server that the fault separates from its peers */
     uint64_t unserved; /* the servers that the fault separates from the clients */
-    bool had_fault, had_partition;
+    bool had_fault;
 };
 
 static uint64_t lowest(uint64_t servers)
@@ -132,7 +132,6 @@ static uint64_t lowest(uint64_t servers)
 static void model_begin_fault(struct model *model, struct step step)
 {
     model->had_fault = true;
-    model->had_partition |= step.kind != SLOW_DOWN && step.kind != STOP_BROKER;
     model->away = step.kind == STOP_BROKER ? 0 : SERVER_BIT(step.server);
     if (step.kind == ISOLATE || step.kind == SLOW_DOWN) {
         model->unserved = model->away;
@@ -285,10 +284,18 @@ static bool clients_wrote_on_both_sides(void)
     return found;
 }
 
-static void check_writes_are_kept(const struct model *model)
+/* Lets time pass, and checks promise 1. After a partition it looks at the disks often, because the servers
+ * soon set one side's writes aside. */
+static void run_for(uint64_t time_ms)
 {
-    if (model->had_partition && !world.options.majority && clients_wrote_on_both_sides()) {
-        recorder.tolerated |= 1U << CHAT_KEPT;
+    uint64_t end_ms = world.now_ms + time_ms;
+    bool may_split = world.away != 0 && !world.options.majority;
+
+    while (world.now_ms < end_ms && world.events != NULL && !recorder.failed) {
+        chat_run_for(&world, may_split ? 1 : time_ms);
+        if (may_split && clients_wrote_on_both_sides()) {
+            recorder.tolerated |= 1U << CHAT_KEPT;
+        }
     }
     if (!some_disk_has_all_writes()) {
         recorder_violation(CHAT_KEPT, "an acknowledged write is lost");
@@ -325,7 +332,7 @@ static bool ask(unsigned server, uint64_t patience_ms)
 
     client->server = server - 1;
     chat_client_ask(&world, 0);
-    chat_run_for(&world, patience_ms);
+    run_for(patience_ms);
     client->number = client->requests;
     return world.acknowledged[0][number];
 }
@@ -341,6 +348,7 @@ static void cut_links(const struct model *model, enum step_kind kind)
     uint64_t others = model->all & ~model->away;
 
     world.parted_ms = world.now_ms;
+    world.away |= model->away;
     cut(model->away, others);
     cut(SERVER_BIT(CHAT_BROKER), model->unserved);
     if (kind == ISOLATE || kind == CUT_REFERENCE) {
@@ -373,7 +381,7 @@ static void run_until_takeover(void)
 
     while (world.takeovers == takeovers && world.now_ms < end_ms && world.events != NULL &&
            !recorder.failed) {
-        chat_run_for(&world, 1);
+        run_for(1);
     }
 }
 
@@ -413,9 +421,8 @@ static void take_step(const struct sequence *sequence, unsigned index)
     if (wait_ms == UNTIL_TAKEOVER) {
         run_until_takeover();
     } else {
-        chat_run_for(&world, wait_ms);
+        run_for(wait_ms);
     }
-    check_writes_are_kept(&model);
 }
 
 /* Returns true if the run broke a promise. All servers return only at its end, for chat_checks.c. */
@@ -441,9 +448,7 @@ static bool fails(const struct sequence *sequence)
         take_step(sequence, i);
     }
     if (scope->is_hasty) {
-        struct model model = model_after(sequence, sequence->count);
-        chat_run_for(&world, settle_ms() + CHAT_RECONNECT_MS);
-        check_writes_are_kept(&model);
+        run_for(settle_ms() + CHAT_RECONNECT_MS);
     }
     check_elections_stop();
     heal();
@@ -647,12 +652,16 @@ static void check_known_sequences(void)
         {3, false, "-3 w3 -1 +3 -2 w3 -3 +1 +2 w3"},
         {3, false, "-3 w3 -1 +1 x1 +3 -2 +1 w3"},
         /* A server answers a waiting candidate, and stops again. */
-        {3, false, "-1 -2 w3 -3 +1 +2 -2 +3 -1 -3 +3 w3"},
+        {4, false, "-4 -1 -2 w4 -3 +1 -1 +1 -1 +1 +2 -2 +3 -3 -1 +1 +3 w4"},
         /* A witness stops before it has stored the new set. */
         {2, true, "-1 w2 +1:9999 -2:1 -1:1 +1:1 +2:9999 -2:1 w2 -1:1 +2 w2"},
         {3, true, "-1 -3 w3 -2 +1 +3 +2:9999 -2:200 -1 w3 -3 +2 w3"},
         /* A server leads beyond a partition, but no client writes there. */
         {2, false, "i1 -2 h2 w2 +2"},
+        {3, false, "r2 w3 -3 h3 w3"},
+        {3, false, "-1 m3 +1 -2 h3 w3"},
+        /* The server with the better log returns, and is slow. */
+        {3, false, "-1 r3 w3 -3 h3 -2 +2 s3 +3"},
         /* The lowest rank restarts while it is cut off. */
         {3, false, "-1 p1 +1 -2 w3"},
     };

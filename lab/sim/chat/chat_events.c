@@ -77,6 +77,7 @@ struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned t
     sent->from = from;
     sent->to = to;
     sent->life = world->servers[chat_is_server(to) ? to : from].life;
+    sent->sender_life = chat_is_server(from) ? world->servers[from].life : 0;
     sent->moment = recorder_now();
     sent->clock = lamport_send(&world->clocks[from]);
     return sent;
