@@ -56,12 +56,12 @@ test-quick: ## all quick tests, also those with a browser or a JDK
 test-plain test-sample: test-%:
 	@$(call run_suite,$*)
 
-test-long: $(OUT)/tests/sim/test_judge_differential
+test-long: $(OUT)/tests/sim/test_judge_differential $(OUT)/tests/sim/test_chat_sequences
 test-long: ## the slower tests: searches, classrooms, clusters, the page
 	@$(call run_suite,long)
 
 sim: setup_groups = build test
-sim: $(if $(filter parte5,$(PART)),$(chat_sims),$(paxos_sims))
+sim: $(if $(filter parte5,$(PART)),$(filter %_sequences,$(chat_sims)) $(chat_sims),$(paxos_sims))
 sim: ## Paxos under N=100000 schedules; PART=parte5: the chat
 	@for each in $^; do PAXOS_SCHEDULES=$(or $(N),100000) $$each || exit 1; done
 

@@ -661,7 +661,7 @@ static void check_known_sequences(void)
         {3, false, "r2 w3 -3 h3 w3"},
         {3, false, "-1 m3 +1 -2 h3 w3"},
         /* The server with the better log returns, and is slow. */
-        {3, false, "-1 r3 w3 -3 h3 -2 +2 s3 +3"},
+        {3, false, "r3 -1 w3 -3 h3 s3 +3"},
         /* The lowest rank restarts while it is cut off. */
         {3, false, "-1 p1 +1 -2 w3"},
     };

@@ -68,7 +68,7 @@ PARTE2 = "parte2-multipub/README.md"
 RECOVERY = "docs/recovery.md"
 PAXOS = "paxos/README.md"
 PAXOS_RARE = "paxos/reference.md"
-CHAT = "parte5-chat/README.md"
+CHAT = "parte5-chat/operating.md"
 LOST_LINK = '"event":"(disconnect|unreachable)"'
 NO_ANSWER = "no answer"  # from a client; on a volume, a follower has no link that it could lose
 
@@ -110,7 +110,7 @@ FOREIGN_LEADER = Excuse(
 )
 FOREIGN_MEMBER = Excuse(PAXOS_RARE, "with another cluster's data |", "another cluster.*afresh", stale=itself)
 FOREIGN_SERVER = Excuse(CHAT, "| a server has another chat's data |", "another chat.*afresh", stale=itself)
-FOREIGN_VOLUME = Excuse("parte5-chat/operating.md", "wait for that volume", "another volume", stale=itself)
+FOREIGN_VOLUME = Excuse(CHAT, "wait for that volume", "another volume", stale=itself)
 
 OLD_PROPOSER = FOREIGN_MEMBER._replace(stale=none, forgets=every)
 

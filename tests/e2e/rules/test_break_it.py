@@ -2,7 +2,7 @@
 """Tests each "To break it" comment at the head of a rule.
 
 A test makes the proposed change in a copy, runs the command that the comment names, and expects a
-violation. The edits in docs/recovery.md are tested in the same way."""
+violation. The edits on the design pages are tested in the same way."""
 
 import contextlib
 import glob
@@ -29,7 +29,10 @@ VIOLATED = {
     "parte4-leader/order.c": "gap_free_seq",
 }
 
-# In docs/recovery.md: a file, its old and its new line, a command, and words of its output.
+RECOVERY = "docs/recovery.md"
+CHAT = "parte5-chat/how-it-works.md"
+
+# On these pages: a file, its old and its new line, a command, and words of its output.
 EXPERIMENT = re.compile(r"```diff\n--- (.*)\n-(.*)\n(?:\+(.*)\n)?```\n\n```sh\n(.*)\n```\n\n```text\n(.*)\n")
 
 
@@ -99,7 +102,7 @@ def long_the_simulation_of_the_chat_finds_each_proposed_bug():
     for path in CHAT_RULES:
         with broken_copy(path) as folder:
             status, output = type_in(folder, "make sim PART=parte5")
-        assert status != 0 and "seeds failed; seed" in output, (path, output[-2000:])
+        assert status != 0 and re.search("SIM_STEPS=|SIM_SEED=", output), (path, output[-2000:])
 
 
 def long_the_test_of_the_reader_finds_its_proposed_bug():
@@ -109,8 +112,8 @@ def long_the_test_of_the_reader_finds_its_proposed_bug():
     assert status != 0 and "a post is missing" in output, output[-2000:]
 
 
-def experiments_of_recovery():
-    page = source_of("docs/recovery.md")
+def experiments_of(page_path):
+    page = source_of(page_path)
     experiments = EXPERIMENT.findall(page)
     assert len(experiments) == page.count("```diff") > 0
     return [
@@ -118,21 +121,30 @@ def experiments_of_recovery():
     ]
 
 
-def test_the_page_on_recovery_fits_the_code():
-    assert experiments_of_recovery()
-    for name, path in re.findall(r"\[`(\w+)`\]\(\.\./(.*?)\)", source_of("docs/recovery.md")):
-        assert name in source_of(path), (name, path)
+def test_the_design_pages_fit_the_code():
+    for page in RECOVERY, CHAT:
+        assert experiments_of(page)
+        for name, path in re.findall(r"\[`(\w+)`\]\((.*?)\)", source_of(page)):
+            assert name in source_of(os.path.join(os.path.dirname(page), path)), (name, path)
 
 
-def long_each_mechanism_of_recovery_is_needed():
+def check_experiments(page, **settings):
     wrong = []
-    for path, text, command, expected in experiments_of_recovery():
+    for path, text, command, expected in experiments_of(page):
         with broken_copy(path, text) as folder:
             line = f"unset ORDEM_LONG ORDEM_TESTS ONLY; {command}"
-            status, output = type_in(folder, line, AMQP_URL=shared_broker().url)
+            status, output = type_in(folder, line, **settings)
         if status == 0 or expected not in output:
             wrong.append((path, command, expected, output[-1500:]))
     assert not wrong, wrong
+
+
+def long_each_mechanism_of_recovery_is_needed():
+    check_experiments(RECOVERY, AMQP_URL=shared_broker().url)
+
+
+def long_each_mechanism_of_the_chat_is_needed():
+    check_experiments(CHAT)
 
 
 # No sanitizer: it finds nothing in a rule that is wrong on purpose.

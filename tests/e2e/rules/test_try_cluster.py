@@ -190,6 +190,17 @@ def long_every_seed_accepts_correct_rules():
     assert not any(rejected.values()), rejected
 
 
+def long_the_chat_keeps_its_promises_in_longer_sequences():
+    settings = {name: value for name, value in os.environ.items() if not name.startswith("ORDEM_")}
+    done = subprocess.run(
+        [program("tests/sim/test_chat_sequences")],
+        capture_output=True,
+        text=True,
+        env=settings | {"SIM_DEEPER": "2"},
+    )
+    assert done.returncode == 0 and "0 failed" in done.stdout, done.stdout + done.stderr
+
+
 # No sanitizer: rules are compiled without one.
 if __name__ == "__main__":
     main(sys.modules[__name__])
