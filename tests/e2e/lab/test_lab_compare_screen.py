@@ -64,7 +64,14 @@ def test_many_violations_and_warnings_fit_on_one_screen():
 
 
 def test_a_container_gets_one_screen_before_its_terminal_has_a_size():
-    command = ["sh", "-c", 'stty cols 0 rows 0; "$@"; echo PROMPT; read line', "sh", program("lab"), "compare"]
+    command = [
+        "sh",
+        "-c",
+        'stty cols 0 rows 0; "$@"; echo PROMPT; read line',
+        "sh",
+        program("lab"),
+        "compare",
+    ]
     with Terminal(80, 24, *command, f"{ROOT}/tests/logs/altered", LAB_SOURCES="/sources") as terminal:
         wait_until(lambda: "PROMPT" in terminal.screen(), terminal.all)
         assert any("Add --all" in row for row in terminal.screen()), terminal.screen()
@@ -79,7 +86,12 @@ def screen_of(orders, keys):
     """Judges Parte 1 nodes that delivered these letters, each a SET with a sender of its own. A partition has
     blocked the missing ones. `keys` maps the letters that share a key."""
     sets = {
-        letter: {"message_uuid": letter, "command_type": "SET", "key": keys.get(letter, letter), "value": letter}
+        letter: {
+            "message_uuid": letter,
+            "command_type": "SET",
+            "key": keys.get(letter, letter),
+            "value": letter,
+        }
         for letter in LETTERS
     }
     lines = [(node, "start", {"part": "parte1"}) for node in orders]
@@ -87,7 +99,9 @@ def screen_of(orders, keys):
     for letter, fields in sets.items():
         lines += [(f"client-{letter}", "start", {"role": "client"}), (f"client-{letter}", "send", fields)]
     for node, order in orders.items():
-        lines += [(node, "fault", sets[lost] | {"fault": "partition"}) for lost in LETTERS if lost not in order]
+        lines += [
+            (node, "fault", sets[lost] | {"fault": "partition"}) for lost in LETTERS if lost not in order
+        ]
         lines += [(node, "deliver", sets[letter]) for letter in order]
     lines += [(node, "stop", {}) for node in orders]
     with scratch_folder() as folder:
@@ -114,7 +128,9 @@ def test_a_loss_is_explained_before_a_race_and_gets_no_advice_on_luck():
 
 def test_a_race_in_parte3_shows_its_order_and_expects_its_stale_read():
     with scratch_folder() as folder:
-        rows = at_terminal("run", "parte3", "--race", "--ops", "3", "--out", folder, AMQP_URL=shared_broker().url)
+        rows = at_terminal(
+            "run", "parte3", "--race", "--ops", "3", "--out", folder, AMQP_URL=shared_broker().url
+        )
     screen = "\n".join(rows)
     assert "✗ linearizable reads (expected without --wait" in screen, screen
     assert len(rows) < 24 and "What each replica did" in screen, screen

@@ -66,7 +66,9 @@ class Recount:
         assert self.said["lives"] == Counter(line["node"] for line in starts), self.said
         self.expect_figures("# nodes", len(NODES))
         self.expect_figures("# other process", len(self.said["lives"]) - len(NODES))
-        sent_by_clients = [line for line in self.about_commands("invoke") if line["sender_id"] == line["node"]]
+        sent_by_clients = [
+            line for line in self.about_commands("invoke") if line["sender_id"] == line["node"]
+        ]
         commands = ids(self.about_commands("send") + sent_by_clients + self.deliveries)
         self.expect_figures("# commands?, # deliver", len(commands), len(self.deliveries))
 
