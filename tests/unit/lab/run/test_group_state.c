@@ -9,7 +9,8 @@
 /* Returns the state of a member that has logged these lines. */
 static struct member state_after(const char *lines)
 {
-    struct group group = {.count = 1};
+    static const struct run_options options;
+    struct group group = {.options = &options, .count = 1};
     struct member member = {.group = &group, .log_path = "/tmp/ordem-state-XXXXXX"};
     int file = mkstemp(member.log_path);
 
