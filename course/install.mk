@@ -13,6 +13,7 @@ install_remark = $(if $(word 2,$(ready_files)),,Handouts will lack the page or l
 source_folders = common common/* common/*/* lab lab/* lab/*/* parte*-* parte*-*/* paxos paxos/*
 source_folders += course $(addprefix course/,adapter engine engine/* engine/system/* grade grade/* live page)
 handout_patterns = po/*.po examples/languages/[Oo]rdem.* exercises/*/rule/*.* lab/live/compile lab/sim/*/compile
+handout_patterns += lab/sim/harness/rule_main.py lab/sim/harness/RuleMain.java
 handout_patterns += $(addprefix course/,docs/node*.md docs/real*.md docs/laptops*.md examples/*.* examples/*/*)
 handout_patterns += $(addprefix course/,adapter/compile engine/sources* grade/handout/templates/*)
 handout_sources = Makefile LICENSE tools/setup $(own_scenes) \

@@ -52,7 +52,9 @@ static const struct lab_command commands[] = {
         "replicas side by side. Only --nodes, --program, --out, --json and --allow-slow apply then. Without "
         "parts, runs parts 1 "
         "to 4 and Paxos on the same bad network (--delay 0-40ms --loss 0.02 "
-        "--duplicate 0.02), kills members, and prints a table of guarantees and costs. A FILE in C, Python or Java is a rule of your own, and each argument then gets a column in that table. The rule runs on parte2, or with parte1=FILE on multicast. See docs/languages.md."),
+        "--duplicate 0.02), kills members, and prints a table of guarantees and costs. A FILE in C, Python "
+        "or Java is a rule of your own, and each argument then gets a column in that table. The rule runs on "
+        "parte2, or with parte1=FILE on multicast. See docs/languages.md."),
      N_("Exit status: 0 every part behaved as expected, 1 one did not, 2 cannot tell."),
      N_("  lab demo parte2 parte3          let two writes race in two parts\n"
         "  lab demo                        measure what each part guarantees\n"

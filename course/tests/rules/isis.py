@@ -25,7 +25,9 @@ class Isis(ordem.Rule):
             self.clock += 1
             self.queue[message["message_uuid"]] = [[self.clock, self.me], False, message]
             yield ordem.hold(message)
-            yield self.tell(to=message["sender_id"], id=message["message_uuid"], propose=[self.clock, self.me])
+            yield self.tell(
+                to=message["sender_id"], id=message["message_uuid"], propose=[self.clock, self.me]
+            )
         elif "final" in stamp:
             self.clock = max(self.clock, stamp["final"][0])
             self.queue[stamp["id"]][:2] = stamp["final"], True

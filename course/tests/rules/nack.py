@@ -25,7 +25,9 @@ class Nack(ordem.Rule):
     def receive(self, message):
         sender, stamp = message["sender_id"], message["stamp"]
         if "count" in stamp:
-            if missing := [k for k in range(self.next[sender], stamp["count"]) if (sender, k) not in self.held]:
+            if missing := [
+                k for k in range(self.next[sender], stamp["count"]) if (sender, k) not in self.held
+            ]:
                 yield self.tell(to=sender, missing=missing)
         elif "missing" in stamp:
             if stamp["to"] == self.me:

@@ -234,10 +234,10 @@ def test_both_diagrams_have_each_acknowledgement_of_a_rule():
 
 
 def test_a_second_send_of_a_nodes_own_command_has_its_own_arrows():
-    for first, second in ({}, {"stamp": 1}), ({"receiver_id": "node1"}, {}):
+    for first, second in ({}, {"stamp": 1}), ({"receiver_id": "node2"}, {}):
         story = [(node, "start", {"part": "parte2"}) for node in ("node1", "node2")]
         story += [("node1", "send", COMMAND | first), ("node1", "send", COMMAND | second)]
-        story += [("node1", "receive", COMMAND | first), ("node1", "receive", COMMAND | second)]
+        story += [("node2", "receive", COMMAND | first), ("node2", "receive", COMMAND | second)]
         report = report_of_story(story)
         *_, first_send, second_send, first_receipt, second_receipt = checked_events(report)
         assert first_receipt.cause is first_send and second_receipt.cause is second_send

@@ -115,7 +115,7 @@ def check_tutorial(programs):
     page = Path(ROOT, "docs/languages.md").read_text(encoding="utf-8")
     chain = re.search("```python\n(.*?)```", page, re.S)[1]
     example = f"{programs}/../share/doc/ordem/examples/languages/first_node.c"
-    commands = [*re.findall("^lab (.*)", page, re.M), f"run parte2 --rule {example} --expect total"]
+    commands = [*re.findall("```sh\nlab (.*)", page), f"run parte2 --rule {example} --expect total"]
     results = ["total order ✓ 8/8 ✗", "14; 14 10; 4", "✗ total order:", "✗ total order", "✓ total order"]
     with user_folder() as folder:
         Path(folder, "chain.py").write_text(chain)
