@@ -2,9 +2,9 @@
 #include "lab/demo/demo.h"
 
 #include "common/system/file.h"
+#include "lab/logs/rule_failure.h"
 #include "lab/plan/rule_source.h"
 #include "lab/run/group.h"
-#include "lab/run/rule_failure.h"
 #include "lab/sim/try/rule_file.h"
 
 #include <errno.h>

@@ -21,7 +21,7 @@
 #define SKELETON_FILES TEMPLATES "/order.*.in " TEMPLATES "/solution.*.in " TEMPLATES "/MyNode.java.in"
 #define HELPER_FILES   RULE_HELPERS "/ordem.py " RULE_HELPERS "/Ordem.java"
 #define RUNNER_FILES   "lab/sim/harness/rule_main.py lab/sim/harness/RuleMain.java"
-#define LAB_FILES      SOURCE_FILES " " SKELETON_FILES " " HELPER_FILES " " RUNNER_FILES
+#define LAB_FILES      SOURCE_FILES " " SKELETON_FILES " " RUNNER_FILES
 #define EXAMPLE_FILES  "*/barrier_*.py *.java"
 #define LIBRARY_FILES  "*.py *.java *.js *.[ch]"
 
@@ -110,13 +110,19 @@ static void add_rule_task(struct bundle *out, const struct grading *grading)
 void handout_add_lab(struct bundle *out, const struct grading *grading)
 {
     /* The other folders of course/ have solutions. */
-    static const char *const roots[] = {"Makefile",      "LICENSE",
-                                        "tools",         "po",
-                                        "common",        "lab",
-                                        RULE_HELPERS,    "course/course.mk",
-                                        "course/seam.c", "course/adapter",
-                                        "course/engine", "course/grade",
-                                        "course/live",   "course/page"};
+    static const char *const roots[] = {"Makefile",
+                                        "LICENSE",
+                                        "tools",
+                                        "po",
+                                        "common",
+                                        "lab",
+                                        "course/course.mk",
+                                        "course/seam.c",
+                                        "course/adapter",
+                                        "course/engine",
+                                        "course/grade",
+                                        "course/live",
+                                        "course/page"};
 
     if (grading->interface == INTERFACE_RULE) {
         add_rule_task(out, grading);
@@ -126,6 +132,7 @@ void handout_add_lab(struct bundle *out, const struct grading *grading)
     for (size_t i = 0; i < COUNT_OF(roots); i++) {
         add_sources(out, &grading->task, roots[i], LAB_FILES);
     }
+    add_sources(out, &grading->task, RULE_HELPERS, HELPER_FILES); /* the examples there are solutions */
 }
 
 /* ---- the engine ---- */

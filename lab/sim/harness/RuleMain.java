@@ -37,7 +37,8 @@ public class RuleMain {
         public void run() {
             busyMs = awaitsEvent || events != seenEvents ? 0 : busyMs + POLL_MS;
             seenEvents = events;
-            if (busyMs >= (events > 1 ? ALARM_MS : 3 * ALARM_MS)) { // the node waits longer for the first answer
+            long limitMs = events > 1 ? ALARM_MS : 3 * ALARM_MS; // the first answer may take longer
+            if (busyMs >= limitMs) {
                 fail(rule.getStackTrace(), "the rule does not return");
             }
         }
@@ -58,7 +59,7 @@ public class RuleMain {
             if (!name.endsWith(".class") || name.startsWith("RuleMain")) {
                 continue;
             }
-            Class<?> type = ClassLoader.getSystemClassLoader().loadClass(name.substring(0, name.lastIndexOf('.')));
+            Class<?> type = ClassLoader.getSystemClassLoader().loadClass(name.replace(".class", ""));
             boolean isNamesake = file.equals(type.getSimpleName() + ".java");
             for (Method method : type.getDeclaredMethods()) {
                 if (method.getName().equals("main") && (found == null || isNamesake)) {

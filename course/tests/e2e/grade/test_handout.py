@@ -77,6 +77,7 @@ def gradescope(folder, name, code):
 
 def check_lab_try(student):
     """The student tries a correct rule in each language."""
+    assert set(shell(student, "ls .ordem/examples/languages").split()) == {"Ordem.java", "ordem.py"}
     assert "✓ total order" in shell(student, "bash ./lab try")
     write(student, "order.py", read(ROOT, "examples/languages/sequencer.py"))
     assert "✓ total order" in shell(student, "bash ./lab try order.py")

@@ -1,4 +1,4 @@
-#include "lab/run/rule_failure.h"
+#include "lab/logs/rule_failure.h"
 
 #include "common/base/words.h"
 #include "common/system/file.h"
