@@ -45,7 +45,7 @@ def advice_in(path):
 
 @contextlib.contextmanager
 def broken_copy(path, text=None):
-    """Yields a copy of the repository as it is built here, with the proposed change in this file, or this text."""
+    """Yields a copy of the built repository, in which this file has `text`, or else its proposed change."""
     with copied_repository() as folder:
         # The copy consists of links. A write through one of them would change the original.
         stem = path.removesuffix(".c")
