@@ -97,8 +97,8 @@ void fitness_tick(struct fitness *fitness, const struct fitness_links *links, ui
         fitness->suspected_ms = 0;
         fitness->verdict = FITNESS_FIT;
     }
-    if (verdict == FITNESS_NO_BROKER ||
-        fitness->list_age_ms < timeout_ms / 3) { /* an old list proves nothing */
+    bool has_fresh_list = fitness->list_age_ms < timeout_ms / 3; /* an old one proves no peer alive */
+    if (has_fresh_list || verdict == FITNESS_NO_BROKER) {
         fitness->suspected_ms += passed_ms;
     }
     if (fitness->suspected_ms >= patience_ms(fitness)) {

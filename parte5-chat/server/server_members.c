@@ -52,7 +52,7 @@ static const char *reason_to_wait(const struct server *server)
         return CHAT_NO_MAJORITY;
     }
     if (server->replication.awaited & ~server->replication.answered) {
-        return "the broker was lost, too, so this server may be the isolated one";
+        return "the link to the broker or to a peer was lost, so this server may be the isolated one";
     }
     return "may have the latest acknowledged writes: start it, or give it up (parte5 give-up)";
 }
