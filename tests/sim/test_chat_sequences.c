@@ -66,36 +66,36 @@ struct step {
 
 struct scope {
     unsigned servers;
-    const char *faults; /* the kinds of its faults */
     unsigned steps;
-    unsigned walks; /* 0: every sequence */
+    const char *faults; /* the kinds of its faults */
+    unsigned walks;     /* 0: every sequence */
     bool majority;
     bool is_hasty; /* most steps do not wait until the chat has settled */
     bool uneven_timeouts;
 };
 
 static const struct scope scopes[] = {
-    {2, "", .steps = 5},
-    {3, "", .steps = 4},
-    {2, "ib", .steps = 3},
-    {2, "pr", .steps = 3},
-    {3, "imb", .steps = 2},
-    {3, "prs", .steps = 2},
-    {3, "", .steps = 3, .majority = true},
-    {3, "iprs", .steps = 2, .majority = true},
+    {.servers = 2, .steps = 5, .faults = ""},
+    {.servers = 3, .steps = 4, .faults = ""},
+    {.servers = 2, .steps = 3, .faults = "ib"},
+    {.servers = 2, .steps = 3, .faults = "pr"},
+    {.servers = 3, .steps = 2, .faults = "imb"},
+    {.servers = 3, .steps = 2, .faults = "prs"},
+    {.servers = 3, .steps = 3, .faults = "", .majority = true},
+    {.servers = 3, .steps = 2, .faults = "iprs", .majority = true},
 
-    {3, "", .steps = 12, .walks = 20},
-    {4, "", .steps = 12, .walks = 20},
-    {3, "imprsb", .steps = 12, .walks = 40},
-    {3, "", .steps = 12, .walks = 10, .uneven_timeouts = true},
-    {3, "imprsb", .steps = 12, .walks = 20, .majority = true},
+    {.servers = 3, .steps = 12, .faults = "", .walks = 20},
+    {.servers = 4, .steps = 12, .faults = "", .walks = 20},
+    {.servers = 3, .steps = 12, .faults = "imprsb", .walks = 40},
+    {.servers = 3, .steps = 12, .faults = "", .walks = 10, .uneven_timeouts = true},
+    {.servers = 3, .steps = 12, .faults = "imprsb", .walks = 20, .majority = true},
 
-    {2, "", .steps = 8, .walks = 200, .is_hasty = true},
-    {3, "", .steps = 10, .walks = 100, .is_hasty = true},
-    {4, "", .steps = 10, .walks = 60, .is_hasty = true},
-    {3, "imprb", .steps = 12, .walks = 100, .is_hasty = true},
-    {3, "", .steps = 12, .walks = 20, .is_hasty = true, .uneven_timeouts = true},
-    {3, "imprsb", .steps = 12, .walks = 20, .is_hasty = true, .majority = true},
+    {.servers = 2, .steps = 8, .faults = "", .walks = 200, .is_hasty = true},
+    {.servers = 3, .steps = 10, .faults = "", .walks = 100, .is_hasty = true},
+    {.servers = 4, .steps = 10, .faults = "", .walks = 60, .is_hasty = true},
+    {.servers = 3, .steps = 12, .faults = "imprb", .walks = 100, .is_hasty = true},
+    {.servers = 3, .steps = 12, .faults = "", .walks = 20, .is_hasty = true, .uneven_timeouts = true},
+    {.servers = 3, .steps = 12, .faults = "imprsb", .walks = 20, .is_hasty = true, .majority = true},
 };
 
 struct sequence {
