@@ -8,7 +8,7 @@
  *
  * It does not guarantee: progress while the sequencer is down, or that a local read returns the newest value.
  *
- * To break it: in order_receive, write `bool is_next = true;`. Nodes then deliver commands as they arrive, and
+ * To break it: in order_receive, write `bool is_next = true;`. Nodes then deliver commands on arrival, and
  * disagree if the lab swaps two: `make parte3 && build/lab run parte3 --reorder 0.3 --keys 1 --reads 0`. To
  * undo the edit: `git restore parte3-sequencer/order.c`. */
 #include "order.h"

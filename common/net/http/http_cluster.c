@@ -43,7 +43,8 @@ static size_t target_of_location(struct http_cluster *cluster, struct text locat
             return i;
         }
     }
-    bool added = cluster->count < CLUSTER_TARGETS_MAX && add_target(cluster, authority, NULL) == 0;
+    bool may_add = !cluster->is_confined && cluster->count < CLUSTER_TARGETS_MAX;
+    bool added = may_add && add_target(cluster, authority, NULL) == 0;
     return added ? cluster->count - 1 : SIZE_MAX;
 }
 

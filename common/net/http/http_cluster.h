@@ -17,6 +17,7 @@ struct http_cluster {
     size_t leader;         /* the target to try first */
     uint64_t try_ms;       /* the time-out of one attempt */
     uint64_t pause_max_ms; /* the longest pause between attempts */
+    bool is_confined;      /* a redirect adds no target */
     struct alarm pauses;   /* wakes the commands that wait for a retry */
     bool closing;
 };
@@ -55,7 +56,7 @@ struct cluster_ask {
 };
 
 /* `targets` is "host:port,host:port…". ERROR_CONFIG names the setting `variable`; the cluster need not be
- * closed then. Afterwards the owner may change try_ms and pause_max_ms. */
+ * closed then. Afterwards the owner may change try_ms, pause_max_ms and is_confined. */
 int http_cluster_open(struct http_cluster *cluster, uv_loop_t *loop, const char *targets,
                       const char *variable, struct error *error);
 

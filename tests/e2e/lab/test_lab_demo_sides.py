@@ -104,7 +104,7 @@ def test_the_writes_of_parte2_overlap():
     """RabbitMQ lets no write overtake one that it has confirmed."""
     with scratch_folder() as folder:
         assert lab("demo", "parte2", "--out", folder, AMQP_URL=shared_broker().url)[0] == 0
-        events = [line["event"] for line in read_log(f"{folder}/parte2-race/clients.jsonl")]
+        events = [line["event"] for line in read_log(Path(folder, "parte2-race", "clients.jsonl"))]
     assert events[: events.index("complete")].count("invoke") == 2, events
 
 
