@@ -1,6 +1,5 @@
 /* The sequencer's decisions after a failure: which number comes next, when commands must wait, and what a
- * node gets that asks for help. No I/O: sequencer_main.c carries them out. docs/recovery.md has the reasons.
- */
+ * node gets that asks for help. No I/O: sequencer_main.c carries them out. See docs/recovery.md. */
 #include "sequencer_recovery.h"
 
 #include "common/base/random.h"
@@ -97,8 +96,7 @@ static bool asks_again(struct sequencer_recovery *recovery, struct text node, in
     return again;
 }
 
-/* All commands wait while the sequencer answers. So it leaves a node's first request for a gap to the peers.
- */
+/* All commands wait while the sequencer answers. So it leaves a node's first request to the peers. */
 enum sequencer_answer sequencer_recovery_answer(struct sequencer_recovery *recovery, struct text node,
                                                 int64_t from_seq, struct store_summary to_beat)
 {

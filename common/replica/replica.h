@@ -58,8 +58,7 @@ void replica_send(struct replica *replica, struct message *message, const char *
 /* Applies a command to the store, logs it, and answers the client that waits for it. */
 void replica_deliver(struct replica *replica, const struct message *message);
 
-/* Logs that the rule has discarded a numbered command. Warns if the store has another one with that number.
- */
+/* Logs that the rule has discarded a numbered command. Warns if the store has another with its number. */
 void replica_log_discard(struct replica *replica, const struct message *message);
 
 /* Records the number of a held or discarded command. The store contains all commands up to `installed_seq`;

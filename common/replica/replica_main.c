@@ -1,5 +1,4 @@
-/* A replica's start and end: it connects the shell and the links to the service for clients, and to the part.
- */
+/* A replica's start and end: it connects the shell and the links to the gRPC service and to the part. */
 #include "common/replica/replica.h"
 
 #include "common/base/container_of.h"

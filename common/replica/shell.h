@@ -47,8 +47,7 @@ int shell_main(struct shell *shell, int argc, char **argv);
  * while the broker's queues keep the commands of earlier runs. */
 void shell_warn_of_reused_seq(struct shell *shell, int64_t seq);
 
-/* Logs `stop` with the figures of the process's replica, and ends the loop. Call when the links are closed.
- */
+/* Logs `stop` with the figures of the replica, and ends the loop. Call when the links are closed. */
 void shell_close(struct shell *shell, uint64_t ordem_local, size_t keys);
 
 /* Logs a fatal error and exits with status 1. */
