@@ -228,21 +228,9 @@ def test_a_folder_of_overlapping_runs_names_one_of_them():
         assert "mix 2 runs" in out and out.split()[-1] == f"{folder}/two", out
 
 
-RULE_WITHOUT_CONFLICT = """
-import json, sys
-for line in sys.stdin:
-    event = json.loads(line)
-    action = {"submit": "send", "receive": "deliver"}.get(event["event"])
-    if action == "deliver" and event["message"].get("value") == "3":
-        action = "discard"
-    print(json.dumps([{"action": action, "message": event["message"]}] if action else []), flush=True)
-"""
-
-
 def long_a_rule_that_passes_the_race_is_not_sent_to_it_again():
     with scratch_folder() as folder:
-        Path(folder, "rule.py").write_text(RULE_WITHOUT_CONFLICT)
-        rule = f"python3 {folder}/rule.py"
+        rule = f"python3 -B {ROOT}/examples/languages/chain.py"
         out = lab("run", "parte1", "--race", "--ops", "1", "--program", rule, "--out", f"{folder}/run")[1]
         assert f"try parte1 --program '{rule}'" in out and "--race" not in out, out
 
