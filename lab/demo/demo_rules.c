@@ -43,8 +43,7 @@ bool demo_blame_rule(struct demo *demo, const struct demo_run *run)
     if (!rule_failure_find(&run->options, &failure)) {
         return false;
     }
-    /* A restarted node gets messages about commands that it has forgotten, and most rules do not expect that.
-     */
+    /* A restarted node gets messages about commands that it has forgotten. Few rules expect that. */
     bool follows_kill =
         run->options.is_drill && access(PATH_OF("%s/lab.jsonl", run->options.directory), F_OK) == 0;
     if (follows_kill) {

@@ -47,8 +47,7 @@ static const struct story *story_of(const struct sides *sides, enum side_stage s
     return &stories[stage == SIDE_RACE ? EXPERIMENT_RACE : sides->experiment];
 }
 
-/* True if a user has replaced or edited the rule of Parte 1 or Parte 2. The part's words do not describe it.
- */
+/* True if a user has replaced or edited the rule of Parte 1 or Parte 2. The part's words do not fit it. */
 static bool has_own_rule(const struct side *side)
 {
     return run_has_own_rule(&side->run) || (!side->plan->agrees && side_is_unexpected(side));
