@@ -416,7 +416,7 @@ def test_bad_options_of_the_demo_are_refused():
     for arguments, words in [
         (["--seeds", "0"], "--seeds must be a whole number"),
         (["--seeds", "99"], "--seeds"),
-        (["parte5"], 'cannot show "parte5"'),
+        (["parte9"], 'cannot show "parte9"'),
         (["--out", "/proc/nowhere"], "--out"),
     ]:
         expect_usage_error(["demo", *arguments], words)
