@@ -101,7 +101,7 @@ def long_the_simulation_of_paxos_finds_each_proposed_bug():
 def long_the_simulation_of_the_chat_finds_each_proposed_bug():
     for path in CHAT_RULES:
         with broken_copy(path) as folder:
-            status, output = type_in(folder, "make sim PART=parte5")
+            status, output = type_in(folder, "env -u ORDEM_TESTS make sim PART=parte5")
         assert status != 0 and re.search("SIM_STEPS=|SIM_SEED=", output), (path, output[-2000:])
 
 
