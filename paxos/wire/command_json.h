@@ -15,8 +15,8 @@
 #define ORDEM_PAXOS_COMMAND_JSON_H
 
 #include "common/json/json.h"
-#include "paxos/rules/learner_state.h"
 #include "paxos/rules/messages.h"
+#include "paxos/rules/operation.h"
 
 /* A command that was read, and the memory that it points into. Initialise with zeros, and reuse it. */
 struct command_reader {

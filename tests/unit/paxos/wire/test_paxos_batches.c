@@ -1,4 +1,5 @@
 /* paxos/wire/state_json and fields: the batches of writes and reads that a learner sends to a store. */
+#include "paxos/rules/learner_state.h"
 #include "paxos/wire/fields.h"
 #include "paxos/wire/state_json.h"
 
