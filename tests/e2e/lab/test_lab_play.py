@@ -181,7 +181,7 @@ def test_two_users_of_the_chat_share_one_prompt():
         expect(play, "login ana", r"(?m)^OK")
         expect(play, "channels", "no channels yet")
         expect(play, "client2 login bia", "client2: OK")
-        expect(play, "msg bia bom dia", r"server\d +deliver.*bom dia")
+        expect(play, "msg bia bom dia", r"server\d +deliver.*message")
         expect(play, "client2 history", r"client2: \(private\) ana to bia: bom dia")
         expect(play, "time", r"(?m)^\d{13}$")  # the client's command, not that of a scene
 
