@@ -183,8 +183,8 @@ int links_open(struct links *links, const struct amqp_step *publisher, size_t pu
             return code;
         }
     }
-    const char *name = links->sends_under_lock ? "both" : "consumer"; /* the judge reads the direction */
-    return amqp_link_open(&links->consumer, links->loop, links->log, name, &links->amqp, consumer,
+    links->consumer.second_name = links->sends_under_lock ? "publisher" : NULL;
+    return amqp_link_open(&links->consumer, links->loop, links->log, "consumer", &links->amqp, consumer,
                           consumer_count, error);
 }
 

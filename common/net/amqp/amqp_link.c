@@ -133,26 +133,46 @@ int amqp_options_read(struct amqp_options *options, const char *default_urls, st
 
 /* ---- reporting ---- */
 
-static void log_link_fields(struct amqp_link *link, const char *broker, const char *message)
+struct link_event {
+    enum log_level level;
+    const char *name;
+    const char *broker, *message; /* may be NULL */
+    bool knows_silence;
+    int64_t silent_ms;
+};
+
+static void log_event_as(struct amqp_link *link, const char *link_name, const struct link_event *event)
 {
-    log_string(link->log, "link", link->name);
-    if (broker != NULL) {
-        log_string(link->log, "broker", broker);
+    if (!log_begin(link->log, event->level, event->name)) {
+        return;
     }
-    if (message != NULL) {
-        log_string(link->log, "message", message);
+    log_string(link->log, "link", link_name);
+    if (event->broker != NULL) {
+        log_string(link->log, "broker", event->broker);
+    }
+    if (event->message != NULL) {
+        log_string(link->log, "message", event->message);
     }
     if (link->closing) {
         log_json(link->log, "leaving", text_of("true"));
+    }
+    if (event->knows_silence) {
+        log_int(link->log, "silent_ms", event->silent_ms);
+    }
+    log_end(link->log);
+}
+
+static void log_link_event(struct amqp_link *link, const struct link_event *event)
+{
+    log_event_as(link, link->name, event);
+    if (link->second_name != NULL) {
+        log_event_as(link, link->second_name, event);
     }
 }
 
 static void log_connect(struct amqp_link *link, enum log_level level, const char *broker, const char *message)
 {
-    if (log_begin(link->log, level, "connect")) {
-        log_link_fields(link, broker, message);
-        log_end(link->log);
-    }
+    log_link_event(link, &(struct link_event){level, "connect", broker, message});
 }
 
 /* `silent_ms` tells the judge until when the link worked. That is unknown while a publish is unconfirmed,
@@ -160,14 +180,14 @@ static void log_connect(struct amqp_link *link, enum log_level level, const char
 static void log_disconnect(struct amqp_client *client, const char *reason, bool has_unconfirmed)
 {
     struct amqp_link *link = client->link;
+    struct link_event event = {.level = link->closing ? LOG_INFO : LOG_WARNING,
+                               .name = "disconnect",
+                               .broker = client->broker->url->broker,
+                               .message = reason,
+                               .knows_silence = !link->closing && !has_unconfirmed,
+                               .silent_ms = (int64_t)(clock_boottime_ms() - client->session.heard_at_ms)};
 
-    if (log_begin(link->log, link->closing ? LOG_INFO : LOG_WARNING, "disconnect")) {
-        log_link_fields(link, client->broker->url->broker, reason);
-        if (!link->closing && !has_unconfirmed) {
-            log_int(link->log, "silent_ms", (int64_t)(clock_boottime_ms() - client->session.heard_at_ms));
-        }
-        log_end(link->log);
-    }
+    log_link_event(link, &event);
 }
 
 static bool is_loopback(const char *address)

@@ -93,6 +93,7 @@ struct amqp_connection_state {
 struct amqp_link {
     struct log *log;
     const char *name;           /* for the log: "publisher", "consumer"; not owned */
+    const char *second_name;    /* set before opening, or NULL: a link with both jobs logs a line for each */
     struct amqp_client *client; /* private; owned */
     bool connected;
     bool closing;

@@ -124,6 +124,8 @@ def test_a_leader_that_was_replaced_under_its_own_name_refuses_writes():
         with contextlib.suppress(RefusedByTransport):  # it waits until the old leader knows of the conflict
             assert old.set("c", "old")["status"] == "error"
         assert "has taken this leader's name" in old.set("d", "old")["message"]
+        for link in "consumer", "publisher":  # released names, although the leader has one connection
+            old.wait_for("disconnect", where=lambda event, link=link: event.get("link") == link)
 
         store.wait_until_equal([new, follower])
         new.stop()
