@@ -131,8 +131,8 @@ void replication_hear_idle_set(struct replication *replication, const struct rep
         return;
     }
     replication->older_peers |= SERVER_BIT(note->from);
-    if (replication_idle_servers(replication) !=
-        0) { /* that peer relies on the log's set: take it in again */
+    /* That peer relies on the log's set, so the idle set must include it again. */
+    if (replication_idle_servers(replication) != 0) {
         replication_store_idle_set(replication, 0, out);
     }
 }
