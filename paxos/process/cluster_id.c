@@ -81,6 +81,20 @@ bool cluster_id_differs(const struct cluster_id *cluster, struct text headers)
            (uint64_t)id != cluster->value;
 }
 
+bool cluster_id_may_differ(const struct paxos_process *process, struct text headers)
+{
+    if (!process->role->is_replica || !process->cluster.is_asking) {
+        return false;
+    }
+    struct text header = http_header_get(headers, HEADER);
+    bool sender_is_new = text_is(header, "0");
+
+    if (process->cluster.value != 0) {
+        return sender_is_new;
+    }
+    return process->role->trusts_one_sender && header.bytes != NULL && !sender_is_new;
+}
+
 /* ---- the verdict of a majority ---- */
 
 static _Noreturn void exit_with(struct paxos_process *process, const struct error *error)
@@ -264,10 +278,11 @@ void cluster_id_check(struct paxos_process *process, struct cluster_claim claim)
     if (read_claimed_id(process, claim, &id, &error) != 0) {
         process_refuse_start(process, &error);
     }
-    if (id != 0) {
+    add_witnesses(process);
+    bool is_new_replica = id == 0 && process->role->is_replica && cluster->witness_count > 0;
+    if (id != 0 || is_new_replica) {
         use_id(process, id);
     }
-    add_witnesses(process);
     if (cluster->witness_count == 0) {
         return;
     }

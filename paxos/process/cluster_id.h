@@ -58,6 +58,10 @@ void cluster_id_close(struct cluster_id *cluster);
 /* True if the headers of a request name another cluster. */
 bool cluster_id_differs(const struct cluster_id *cluster, struct text headers);
 
+/* True if the request could copy data between a replica that has an id, and one that does not know its own
+ * yet. The latter sends 0 as its id. */
+bool cluster_id_may_differ(const struct paxos_process *process, struct text headers);
+
 /* Reads the id of the acceptor in `folder`, which has this list: 0 if the list is empty. ERROR_FILE. */
 int cluster_id_of_acceptor(const char *folder, const struct membership *members, uint64_t *id,
                            struct error *error);

@@ -370,6 +370,8 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
         http_fail(exchange, HTTP_FORBIDDEN, "requests from a page of another site are not allowed");
     } else if (cluster_id_differs(&process->cluster, asked->headers)) {
         http_fail(exchange, HTTP_PRECONDITION_FAILED, "this member belongs to another cluster");
+    } else if (cluster_id_may_differ(process, asked->headers)) {
+        http_fail(exchange, HTTP_UNAVAILABLE, "the sender or this member does not know its cluster id yet");
     } else if (is_barred_by_quarantine(process, request.route)) {
         http_fail(exchange, HTTP_UNAVAILABLE, CLUSTER_ID_UNCONFIRMED);
     } else if (request.route == NULL && allowed->length > 0) {

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from ordem import LIMIT, wait_until
-from paxos import Cluster, ballot_of
+from paxos import Cluster, ballot_of, request
 from released import unpack
 from tap import main
 
@@ -114,6 +114,22 @@ def test_members_that_slept_while_the_others_started_afresh_exit():
             expect_refusal(member)
         cluster.write("x", "new")
         assert cluster.read("x")["value"] == "new"
+
+
+def test_a_new_store_copies_nothing_before_it_knows_its_cluster():
+    with used_cluster("old", 3) as cluster:
+        store, old_id = cluster.stores[0], wait_for_ids(cluster)
+        for member in (*cluster.acceptors, store):
+            member.kill()
+        shutil.rmtree(store.folder)
+        cluster.start(store)
+        wait_until(lambda: sum(peer["answered"] for peer in store.status()["peers"]) >= 6, "its attempts")
+        assert store.status()["resources"] == 0
+        write = {"number": 1, "resource": "x", "data": "old"}
+        assert request(store.address, "POST", "/prepare", write, **{"ordem-cluster": str(old_id)})[0] == 503
+
+        cluster.start()
+        wait_until(lambda: store.get("/resource/x")[1].get("data") == "old", "the copy")
 
 
 def test_no_new_cluster_starts_beside_a_running_learner_of_the_old_one():
