@@ -536,14 +536,15 @@ static void print_next_command(const struct page *page, const struct part_plan *
 {
     const struct run_options run = run_options_default(stronger->name);
     const char *lab = program_invocation_name;
+    const char *partition_pair = "parte5 paxos";
 
     print_label(page, STYLE_FAINT, _("Next:"));
     if (part_is_paxos(stronger)) {
-        fprintf(page->out, "%s demo parte5 paxos\n", lab);
+        fprintf(page->out, "%s demo %s\n", lab, partition_pair);
     } else if (!part_is_chat(stronger)) {
         fprintf(page->out, "%s demo %s %s\n", lab, stronger->name, stronger[1].name);
     } else if (!run_needs_majority(&run)) {
-        fprintf(page->out, "QUORUM=majority %s demo parte5 paxos\n", lab);
+        fprintf(page->out, "QUORUM=majority %s demo %s\n", lab, partition_pair);
     } else {
         fprintf(page->out, "%s play parte5\n", lab);
     }

@@ -12,8 +12,8 @@ static struct text find_problem(struct text screen)
 {
     while (screen.length > 0) {
         struct text line = text_take(&screen, '\n');
-        if (text_skip(&line, _("Problem:  "))) {
-            return line;
+        if (text_skip(&line, _("Problem:"))) {
+            return text_trim(line);
         }
     }
     return text_of("");

@@ -122,8 +122,8 @@ static int write_script(const struct build *build, const char *path, struct erro
     if (config_int(RULE_PATIENCE_VARIABLE, 1, INT32_MAX, RULE_PATIENCE_MS, &patience_ms, error) != 0) {
         return ERROR_CONFIG;
     }
-    buffer_add_format(&script, "export %s=%d\nexec", RULE_ALARM_VARIABLE,
-                      (int)MAX(patience_ms / 1000 - 1, 1));
+    buffer_add_format(&script, "export %s=%d\n", RULE_ALARM_VARIABLE, (int)MAX(patience_ms / 1000 - 1, 1));
+    buffer_add_string(&script, "exec");
     for (size_t i = 0; i < build->start.count; i++) {
         buffer_add_char(&script, ' ');
         argument_quote(build->start.items[i], &script);
