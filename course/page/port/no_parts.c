@@ -30,3 +30,11 @@ const char *guarantee_name(enum guarantee guarantee)
     (void)guarantee;
     return "";
 }
+
+unsigned part_plan_find_alias(const struct part_plan *plan, unsigned nodes, struct text name)
+{
+    (void)plan;
+    (void)nodes;
+    (void)name;
+    return 0;
+}
