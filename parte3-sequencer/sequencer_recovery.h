@@ -1,4 +1,4 @@
-/* What the sequencer decides after a failure; see sequencer_recovery.c. */
+/* The sequencer's decisions after a failure; see sequencer_recovery.c. */
 #ifndef ORDEM_SEQUENCER_RECOVERY_H
 #define ORDEM_SEQUENCER_RECOVERY_H
 

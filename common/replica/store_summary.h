@@ -1,4 +1,4 @@
-/* What a recovery note says about its sender's store. */
+/* Describes the sender's store in a recovery note. */
 #ifndef ORDEM_STORE_SUMMARY_H
 #define ORDEM_STORE_SUMMARY_H
 

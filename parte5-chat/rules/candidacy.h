@@ -1,4 +1,4 @@
-/* Who may lead, with COORDINATION=bully; see candidacy.c. */
+/* Decides which server may lead, with COORDINATION=bully; see candidacy.c. */
 #ifndef ORDEM_CANDIDACY_H
 #define ORDEM_CANDIDACY_H
 
