@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Tests LAG_MS and long values of NET_DELAY_MS: a delay must show each part's rule, and not its recovery."""
 
+import itertools
 import sys
 
 from ordem import lab, program, scratch_folder
@@ -24,6 +25,12 @@ def is_applied(event, seq):
     return event.get("installed_seq") == seq or (event["event"] == "deliver" and event["seq"] == seq)
 
 
+def requests_after_joining(follower):
+    """Returns the follower's requests for a store, since it installed the first one."""
+    events = itertools.dropwhile(lambda event: "installed_seq" not in event, follower.events("recover"))
+    return [event for event in events if "from_seq" in event]
+
+
 def test_a_lagging_node_of_parte3_holds_its_own_command_back():
     with Store("parte3", shared_broker()) as store:
         node1, node2 = (store.start(name, LAG_MS="3000") for name in ("node1", "node2"))
@@ -38,16 +45,21 @@ def test_a_lagging_node_of_parte3_holds_its_own_command_back():
 
 
 def test_a_follower_of_parte4_waits_for_a_delayed_update():
+    """A joining follower asks for the store twice, and the second answer may already have update 1."""
     with Store("parte4", shared_broker()) as store:
         leader = store.start("leader", "leader")
         followers = [store.start(name.lower(), "follower", **{name: "3000"}) for name in DELAYS]
         for follower in followers:
             follower.store()  # it has the leader's epoch
-        leader.set("x", "1")
+
+        for seq in (1, 2):
+            leader.set("x", seq)
+            for follower in followers:
+                wait_for_seq(follower, seq)
 
         for follower in followers:
-            wait_for_seq(follower, 1)
-            assert delivered_seqs(follower) == [1], follower.screen()
+            assert 2 in delivered_seqs(follower), follower.screen()
+            assert requests_after_joining(follower) == [], follower.screen()
 
 
 def test_a_late_node_of_parte3_recovers_although_its_network_is_slow():
