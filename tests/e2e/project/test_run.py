@@ -107,6 +107,28 @@ def test_a_fault_that_occurs_once_is_final():
         assert "failed: once.py: once" in lines, lines
 
 
+def test_a_failed_assertion_shows_its_values_also_after_an_edit():
+    """Only the modules in a folder of tests are rewritten. Both runs use the same paths."""
+    program = """
+import helper
+def test_here():
+    seq = {}
+    assert seq == 4
+def test_in_a_module(): helper.check("x" * 500 + "screen" + "x" * 500)
+def test_with_a_message(): assert first_time("a") is None, ["100%", "y" * 500, "reason", "y" * 500]
+"""
+    with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as top:
+        folder = Path(top, "tests")
+        folder.mkdir()
+        (folder / "helper.py").write_text("def check(text): assert text == ''")
+        for seq in (2, 3):
+            output = start(str(folder), {"values.py": program.format(seq)}).communicate(timeout=LIMIT)[0]
+            assert f"assert {seq} == 4" in output
+            assert "xscreenx" in output
+            assert f"['100%', '{'y' * 500}', 'reason'" in output
+            assert output.endswith("0 passed, 3 failed\n")
+
+
 def test_a_second_time_out_is_final():
     status, lines, _ = run({"bad.py": "def test_bad(): time_out()\ndef test_good(): pass"})
     assert status == 1 and lines[-1] == "1 passed, 1 failed", lines
