@@ -1,4 +1,4 @@
-# Builds Ordem. Apart from the links of tools/old-paths, make writes only into build/. `make help` lists the targets.
+# Builds Ordem. Apart from the links of tools/old-paths, make writes only into build/. `make help-all` lists the targets.
 #
 #   make V=1                            shows the commands
 #   make DEBUG=1                        without optimisation, into build/debug
@@ -41,16 +41,26 @@ $(OUT)/paxos: $(OUT)/obj/paxos/page/page.o
 
 programs := $(addprefix $(OUT)/,$(parts) paxos lab)
 
-##@ Building
-.PHONY: help all parts $(parts) paxos lab
+# The title of its README describes a part. The comment after its prerequisites describes any other target.
+list_parts = awk 'FNR == 1 { split(FILENAME, name, /[-\/]/); sub(/^[^:]*: /, ""); \
+	printf "  make %-12s %s\n", name[1], $$0 }' $(wildcard parte*/README.md paxos/README.md)
+list_targets = awk 'BEGIN { FS = ":.*\#\# " } /^\#\#@/ { printf "\n%s\n", substr($$0, 5) } \
+	/^[a-z0-9_.-]+:.*\#\# / { printf "  make %-12s %s\n", $$1, $$2 }' $(filter-out %.d,$(MAKEFILE_LIST))
+first_targets := demo short lessons parts test clean
+
+.PHONY: help help-all
 .DEFAULT_GOAL := help
-help: ## this list
-	@printf '\nOne part\n'
-	@awk 'FNR == 1 { split(FILENAME, name, /[-\/]/); sub(/^[^:]*: /, ""); \
-		printf "  make %-12s %s\n", name[1], $$0 }' $(wildcard parte*/README.md paxos/README.md)
-	@awk 'BEGIN { FS = ":.*## " } /^##@/ { printf "\n%s\n", substr($$0, 5) } \
-		/^[a-z0-9_.-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(filter-out %.d,$(MAKEFILE_LIST))
-	@echo
+help:
+	@printf '\nTo begin with\n'
+	@for target in $(first_targets); do $(list_targets) | grep "^  make $$target "; done; :
+	@printf '\nOne part\n' && $(list_parts)
+	@printf '\nmake help-all also lists the targets for teachers and contributors.\n'
+
+help-all:
+	@printf '\nOne part\n' && $(list_parts) && $(list_targets) && echo
+
+##@ Building
+.PHONY: all parts $(parts) paxos lab
 
 # Packagers call `all`, so it installs nothing. It prints the command that installs what is missing.
 all: setup_options = --print

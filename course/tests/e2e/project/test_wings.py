@@ -4,8 +4,10 @@
 import contextlib
 import re
 import shutil
+import stat
 import subprocess
 import sys
+import zipfile
 from pathlib import Path
 
 from ordem import ROOT, scratch_folder
@@ -108,21 +110,49 @@ def copy_sources(folder):
         shutil.copy(Path(ROOT, name), Path(folder, name))
 
 
-def test_no_solution_remains_without_the_course():
+def dead_links(folder):
+    return [
+        (page, target)
+        for page in Path(folder).rglob("*.md")
+        for target in re.findall(
+            r"(?:\]\(|href=\"|src=\")(?!http)([^)\"#]+)", page.read_text(encoding="utf-8")
+        )
+        if not (page.parent / target).exists()
+    ]
+
+
+def test_the_copy_for_students_has_no_solution_no_history_and_no_dead_link():
     """A solution defines a node with one of the libraries. Released archives are searched, too."""
     definition = r"^class \w+\(Node\)|class \w+ extends (ordem\.)?Node|^#include \"ordem\.h\""
+    search = f"grep -rlaE '{definition}' .; find . -name '*.xz' -exec xzgrep -laE '{definition}' {{}} +"
     with scratch_folder() as folder:
         copy_sources(folder)
-        search = f"grep -rlaE '{definition}' .; find . -name '*.xz' -exec xzgrep -laE '{definition}' {{}} +"
-        assert ".xz" in type_in(folder, search)[1] and "raft.py" in type_in(folder, search)[1]
-        delete_the_course(folder)
-        assert type_in(folder, search)[1] == ""
+        solutions = type_in(folder, search)[1]
+        assert ".xz" in solutions and "raft.py" in solutions
+        status, output = type_in(folder, "make students")
+        assert status != 0 and "git init" in output
+
+        succeeds(folder, "git init && git add --all")
+        Path(folder, "paxos/short.c").write_text("a repair")
+        shutil.copy(Path(folder, "course/tests/exercises/raft/raft.py"), folder)
+        assert "paxos/short.c" in succeeds(folder, "make students")
+
+        copy = Path(folder, "build/students")
+        assert type_in(copy, search)[1] == ""
+        assert (copy / "paxos/short.c").read_bytes() == Path(ROOT, "paxos/short.c").read_bytes()
+        assert dead_links(copy) == []
+        assert succeeds(copy, "git rev-list --all --count && git status --short") == "1\n"
+        with zipfile.ZipFile(f"{copy}.zip") as archive:
+            zipped = {name.removeprefix("ordem/") for name in archive.namelist() if not name.endswith("/")}
+            assert zipped == set(succeeds(copy, "git ls-files -z").split("\0")[:-1])
+            assert archive.getinfo("ordem/tools/setup").external_attr >> 16 & stat.S_IXUSR
 
 
-def long_the_rest_builds_and_passes_its_tests_without_the_course():
-    with scratch_folder() as folder:
-        copy_sources(folder)
-        delete_the_course(folder)
+def long_the_copy_for_students_builds_and_passes_its_tests():
+    with scratch_folder() as teachers:
+        copy_sources(teachers)
+        succeeds(teachers, "git init && git add --all && make students")
+        folder = shutil.move(f"{teachers}/build/students", f"{teachers}/ordem")
         output = type_in(folder, "make demo")[1]  # on a busy machine, a cell may be "?"
         assert re.search(r"^total order( +[✓✗] \S+){5}\s*$", output, re.M), output
         check_the_refusals(folder)
