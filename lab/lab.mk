@@ -9,7 +9,7 @@
 
 # The lab and the tests link all of common/, as two libraries. The first has no event loop, and includes lab/base.
 core_sources := $(wildcard common/*.c) $(call sources_in,common/base common/json common/log common/system lab/base)
-core_sources += common/net/faults/faults.c
+core_sources += common/net/faults/faults.c lab/rule/rule_program.c
 net_sources := $(filter-out $(core_sources),$(call sources_in,common/loop common/net common/term common/replica))
 core_library := $(OUT)/libcore.a
 net_library := $(OUT)/libnet.a
@@ -20,8 +20,8 @@ $(core_library) $(net_library): lab/lab.mk
 	$(archive)
 
 # The other folders of lab/sim are linked with a student's rule.
-lab_sources := $(filter-out lab/base/% lab/seam/%,$(call sources_in,lab))
-lab_sources += $(wildcard lab/live/scene/*.c lab/sim/try/*.c)
+lab_sources := $(filter-out $(core_sources) lab/seam/%,$(call sources_in,lab))
+lab_sources += $(wildcard lab/live/scene/*.c lab/rule/builder/*.c lab/sim/try/*.c)
 lab_library := $(OUT)/liblab.a
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.
@@ -50,7 +50,7 @@ $(OUT)/obj/with-course $(OUT)/obj/without-course:
 # It has only the commands that a running group uses.
 group_lab := $(OUT)/group/lab
 group_folders := compose diagram history html judge logs options plan report
-group_sources := $(wildcard $(group_folders:%=lab/%/*.c)) lab/judge_commands.c lab/play/log_view.c
+group_sources := $(wildcard $(group_folders:%=lab/%/*.c)) lab/judge_commands.c lab/play/log_view.c lab/rule/rule_source.c
 group_sources += $(addprefix lab/run/,broker.c child.c held.c keeper.c ports.c run_folder.c run_host.c)
 group_sources += $(patsubst %,lab/base/%.c,arguments encoding pipe program_image progress subprocess wrap)
 group_modules := $(member_modules) command json/document loop/closing system/clock_parse system/directory
@@ -90,12 +90,14 @@ $(OUT)/libtry-$(1).a: $(call objects,$(call simulated_sources,$(1))) \
 
 # A real node whose rule is another program.
 $(OUT)/$(1)-program: $(call objects,$(filter-out %/order.c,$(call sources_of,$(1)))) \
-		$(OUT)/obj/$(1)/sim/harness/order_program.o $(net_library) $(core_library)
+		$(OUT)/obj/$(1)/rule/host/order_program.o $(net_library) $(core_library)
 	$$(link)
 
-# These files of lab/sim include "order.h", so they are compiled once for each part.
-$(OUT)/obj/$(1)/sim/%.o: CPPFLAGS += -iquote $(call folder_of,$(1)) -DPART=$(1)
+# These files of lab/ include "order.h", so they are compiled once for each part.
+$(OUT)/obj/$(1)/sim/%.o $(OUT)/obj/$(1)/rule/%.o: CPPFLAGS += -iquote $(call folder_of,$(1)) -DPART=$(1)
 $(OUT)/obj/$(1)/sim/%.o: lab/sim/%.c $(compiler) | ready
+	$$(compile)
+$(OUT)/obj/$(1)/rule/%.o: lab/rule/%.c $(compiler) | ready
 	$$(compile)
 endef
 $(foreach part,$(try_parts),$(eval $(call simulation_rules,$(part))))

@@ -43,6 +43,7 @@ TESTS = {
     "lab/plan": "lab/lab lab/lab_run",
     "lab/play": "lab/lab_play",
     "lab/report": "lab/report* lab/lab_luck lab/lab_compare_screen",
+    "lab/rule": "lab/lab_demo_rules rules/rule_programs",
     "lab/run": "lab/lab lab/lab_run lab/lab_chat lab/lab_paxos",
     "lab/seam": "project/build",
     "lab/sim": "rules/*",

@@ -5,7 +5,7 @@
 #include "common/json/json.h"
 #include "course/engine/base/body.h"
 #include "course/engine/exercise/exercise.h"
-#include "lab/base/rule_program.h"
+#include "lab/rule/rule_program.h"
 
 #include <assert.h>
 #include <stdio.h>

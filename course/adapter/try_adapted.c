@@ -9,8 +9,8 @@
 #include "course/adapter/rule_run.h"
 #include "course/engine/command/answer.h"
 #include "course/engine/world/calm.h"
-#include "lab/base/rule_program.h"
 #include "lab/base/subprocess.h"
+#include "lab/rule/rule_program.h"
 #include "lab/seam/course.h"
 #include "lab/sim/try/try.h"
 

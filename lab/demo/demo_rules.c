@@ -2,10 +2,10 @@
 #include "lab/demo/demo.h"
 
 #include "common/system/file.h"
-#include "lab/logs/rule_failure.h"
-#include "lab/plan/rule_source.h"
+#include "lab/rule/builder/rule_file.h"
+#include "lab/rule/rule_failure.h"
+#include "lab/rule/rule_source.h"
 #include "lab/run/group.h"
-#include "lab/sim/try/rule_file.h"
 
 #include <errno.h>
 #include <fnmatch.h>

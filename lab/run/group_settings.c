@@ -7,7 +7,7 @@
 #include "common/config.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
-#include "lab/base/rule_program.h"
+#include "lab/rule/rule_program.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -20,7 +20,7 @@
 #define SOURCE_FILES   "*.[chS] *.mk *.js *.css *.html *.po Makefile LICENSE tools/setup */compile"
 #define SKELETON_FILES TEMPLATES "/order.*.in " TEMPLATES "/solution.*.in " TEMPLATES "/MyNode.java.in"
 #define HELPER_FILES   RULE_HELPERS "/ordem.py " RULE_HELPERS "/Ordem.java"
-#define RUNNER_FILES   "lab/sim/harness/rule_main.py lab/sim/harness/RuleMain.java"
+#define RUNNER_FILES   "lab/rule/host/rule_main.py lab/rule/host/RuleMain.java"
 #define LAB_FILES      SOURCE_FILES " " SKELETON_FILES " " RUNNER_FILES
 #define EXAMPLE_FILES  "*/barrier_*.py *.java"
 #define LIBRARY_FILES  "*.py *.java *.js *.[ch]"

@@ -5,7 +5,7 @@
 #include "course/grade/trial/code_search.h"
 #include "course/grade/trial/trial_node.h"
 #include "course/grade/trial/trial_rule.h"
-#include "lab/base/rule_program.h"
+#include "lab/rule/rule_program.h"
 
 #include <assert.h>
 #include <stdio.h>

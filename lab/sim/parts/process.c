@@ -5,7 +5,7 @@
 #include "common/base/words.h"
 #include "common/loop/runtime.h"
 #include "common/system/clock.h"
-#include "lab/base/rule_program.h"
+#include "lab/rule/rule_program.h"
 #include "lab/sim/parts/simulation.h"
 
 #include <setjmp.h>

@@ -4,7 +4,7 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
-#include "lab/base/rule_program.h"
+#include "lab/rule/rule_program.h"
 
 #include <stdlib.h>
 

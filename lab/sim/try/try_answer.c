@@ -3,7 +3,7 @@
 #include "common/base/words.h"
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
-#include "lab/base/rule_program.h"
+#include "lab/rule/rule_program.h"
 #include "lab/sim/harness/checks.h"
 #include "lab/sim/try/log_story.h"
 #include "lab/sim/try/try_saved.h"

@@ -203,6 +203,6 @@ int task_compile_for_program(const struct task *task, const char *program, struc
         return run_script(task, LIST_OF("/bin/sh", PATH_OF("%s/" COURSE_ADAPTER_SCRIPT, task->top), program),
                           error);
     }
-    return task_compile(task, "simulation", PATH_OF("%s/lab/sim/harness/order_program.c", task->top), program,
+    return task_compile(task, "simulation", PATH_OF("%s/lab/rule/host/order_program.c", task->top), program,
                         error);
 }

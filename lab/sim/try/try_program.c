@@ -3,11 +3,11 @@
 #include "common/base/words.h"
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"
-#include "lab/base/rule_program.h"
-#include "lab/plan/rule_source.h"
 #include "lab/plan/short_program.h"
+#include "lab/rule/builder/rule_file.h"
+#include "lab/rule/rule_program.h"
+#include "lab/rule/rule_source.h"
 #include "lab/sim/try/rule_copy.h"
-#include "lab/sim/try/rule_file.h"
 #include "lab/sim/try/try.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "lab/base/rule_program.h"
+#include "lab/rule/rule_program.h"
 
 #include "common/base/words.h"
 #include "common/config.h"
@@ -79,7 +79,7 @@ _Noreturn void rule_give_up(struct text event, struct text answer, const char *p
 
     fprintf(stderr, _("Event:    %s\n"), quote(line, event));
     fprintf(stderr, _("Answer:   %s\n"), quote(line, answer));
-    fprintf(stderr, "%-9s %s\n", _("Problem:"), problem); /* lab/logs/rule_failure.c reads this line */
+    fprintf(stderr, "%-9s %s\n", _("Problem:"), problem); /* lab/rule/rule_failure.c reads this line */
     fprintf(stderr, _("Expected: one line, such as [{\"action\":\"deliver\",\"message\":{…}}] or []\n"));
     exit(status);
 }

@@ -1,12 +1,12 @@
-/* Runs a rule in C as a separate program (lab/base/rule_program.h), so that `lab grade` can isolate it from
+/* Runs a rule in C as a separate program (lab/rule/rule_program.h), so that `lab grade` can isolate it from
  * the judge. Compiled with the submission's order.h; PART names the part. */
 #include "order.h"
 
 #include "common/config.h"
 #include "common/json/json.h"
 #include "common/json/json_scan.h"
-#include "lab/base/rule_program.h"
 #include "lab/plan/abilities.h"
+#include "lab/rule/rule_program.h"
 #include "lab/sim/harness/checks.h"
 
 #include <malloc.h>

@@ -3,8 +3,8 @@
 #include "order.h"
 
 #include "common/json/json.h"
-#include "lab/base/rule_program.h"
 #include "lab/plan/abilities.h"
+#include "lab/rule/rule_program.h"
 
 #include <stdlib.h>
 

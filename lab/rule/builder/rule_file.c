@@ -1,13 +1,13 @@
-#include "lab/sim/try/rule_file.h"
+#include "lab/rule/builder/rule_file.h"
 
 #include "common/base/min_max.h"
 #include "common/config.h"
 #include "common/system/directory.h"
 #include "lab/base/arguments.h"
 #include "lab/base/program_image.h"
-#include "lab/base/rule_program.h"
-#include "lab/plan/rule_source.h"
 #include "lab/plan/short_program.h"
+#include "lab/rule/rule_program.h"
+#include "lab/rule/rule_source.h"
 #include "lab/sim/try/rule_copy.h"
 #include "lab/sim/try/try_program.h"
 
@@ -62,7 +62,7 @@ static int build_c(struct build *build, struct error *error)
 /* With a fixed seed for hashes, a set has the same order at each node and in each run. */
 static int build_python(struct build *build, struct error *error)
 {
-    const char *runner = PATH_OF("%s/lab/sim/harness/rule_main.py", build->task.top);
+    const char *runner = PATH_OF("%s/lab/rule/host/rule_main.py", build->task.top);
 
     arguments_add(&build->start,
                   LIST_OF("env", "PYTHONHASHSEED=0", "python3", "-B", runner, build->copy, build->home));
@@ -72,7 +72,7 @@ static int build_python(struct build *build, struct error *error)
 /* A demo starts dozens of virtual machines, so the options favour a quick start and little memory. */
 static int build_java(struct build *build, struct error *error)
 {
-    const char *runner = PATH_OF("%s/lab/sim/harness/RuleMain.java", build->task.top);
+    const char *runner = PATH_OF("%s/lab/rule/host/RuleMain.java", build->task.top);
     const char *helper = PATH_OF("%s/examples/languages/Ordem.java", build->task.top);
 
     arguments_add(&build->start, LIST_OF("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",

@@ -1,4 +1,4 @@
-#include "lab/plan/rule_source.h"
+#include "lab/rule/rule_source.h"
 
 #include "common/system/path.h"
 

@@ -1,8 +1,8 @@
-#include "lab/logs/rule_failure.h"
+#include "lab/rule/rule_failure.h"
 
 #include "common/base/words.h"
 #include "common/system/file.h"
-#include "lab/plan/rule_source.h"
+#include "lab/rule/rule_source.h"
 
 #define SCREEN_MAX (16 * 1024) /* bytes that are read from the end of a screen file */
 #define WORDS_MAX  250
