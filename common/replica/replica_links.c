@@ -100,19 +100,6 @@ static void ignore_result(struct amqp_publish *publish, int code)
     (void)code;
 }
 
-static void encode(struct replica *replica, const struct message *message)
-{
-    struct buffer *out = &replica->links.encoded;
-
-    buffer_clear(out);
-    message_encode(message, out);
-    if (replica->links.group.sender != NULL && replica->applied_seq > 0) {
-        out->length--; /* reopens the JSON object */
-        json_add_int(out, ",\"after\":", replica->applied_seq);
-        buffer_add_char(out, '}');
-    }
-}
-
 void replica_send(struct replica *replica, struct message *message, const char *exchange,
                   const char *routing_key)
 {
@@ -122,7 +109,7 @@ void replica_send(struct replica *replica, struct message *message, const char *
     bool tracked = request != NULL && !request->published;
     bool is_ordered = replica->links.group.control != NULL;
     bool is_unicast = message->route.receiver_id.bytes != NULL;
-    const struct message sent = is_ordered ? *message : message_sent_by(message, text_of(replica->shell.id));
+    struct message sent = is_ordered ? *message : message_sent_by(message, text_of(replica->shell.id));
     struct error error;
 
     if (is_ordered && (request == NULL || is_unicast)) {
@@ -139,7 +126,11 @@ void replica_send(struct replica *replica, struct message *message, const char *
         exchange = ""; /* this exchange routes by the name of the queue */
         routing_key = replica->member_queues[receiver];
     }
-    encode(replica, &sent);
+    if (replica->links.group.sender != NULL) {
+        sent.route.after = replica->applied_seq;
+    }
+    buffer_clear(&replica->links.encoded);
+    message_encode(&sent, &replica->links.encoded);
     event_send(&replica->shell.log, &sent); /* before the publish, so that no delivery is logged earlier */
     if (tracked) {
         request->published = true;

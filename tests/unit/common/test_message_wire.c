@@ -81,6 +81,29 @@ static void a_missing_key_is_written_as_null_and_a_missing_seq_is_omitted(void *
     buffer_free(&out);
 }
 
+static void only_a_command_on_its_way_to_the_sequencer_has_after(void **state)
+{
+    (void)state;
+    struct buffer out = {0};
+    int length = (int)sizeof WIRE - 2;
+    const char *wire = STRING_OF("%.*s,\"after\":41}", length, WIRE);
+    struct message *command = decode(text_of(wire));
+    struct message *numbered = message_number(command, 7, MESSAGE_NO_EPOCH);
+    struct message *invalid = decode(text_of(STRING_OF("%.*s,\"after\":-1}", length, WIRE)));
+
+    assert_int_equal(command->route.after, 41);
+    assert_int_equal(invalid->route.after, 0);
+    message_encode(command, &out);
+    assert_text_equal(buffer_text(&out), text_of(wire));
+    buffer_clear(&out);
+    message_encode(numbered, &out);
+    assert_text_equal(buffer_text(&out), TEXT(WIRE));
+    message_unref(command);
+    message_unref(numbered);
+    message_unref(invalid);
+    buffer_free(&out);
+}
+
 /* A SET of exactly `length` bytes. */
 static void write_long(struct buffer *out, size_t length)
 {
@@ -257,6 +280,7 @@ static void an_empty_or_invalid_key_is_refused(void **state)
 
 UNIT_MAIN(cmocka_unit_test(a_message_is_encoded_as_the_wire_format_says),
           cmocka_unit_test(a_missing_key_is_written_as_null_and_a_missing_seq_is_omitted),
+          cmocka_unit_test(only_a_command_on_its_way_to_the_sequencer_has_after),
           cmocka_unit_test(a_message_may_be_as_long_as_its_limit),
           cmocka_unit_test(the_deepest_allowed_value_is_still_readable_in_a_snapshot),
           cmocka_unit_test(a_message_cut_at_any_byte_is_refused),
