@@ -41,27 +41,9 @@ int64_t history_next(const struct history *history, int64_t seq)
     return next;
 }
 
-struct message *history_find_unsafe(const struct history *history, const struct sequencer *sequencer,
-                                    struct text message_uuid)
+bool history_is_safe(const struct history *history, int64_t seq)
 {
-    int64_t seq;
-
-    if (!recent_find(&sequencer->ordered, message_uuid, &seq) || history->safe[seq % history_length]) {
-        return NULL;
-    }
-    return history_find(history, seq);
-}
-
-bool history_contradicts(const struct history *history, const struct sequencer *sequencer,
-                         const struct message *own)
-{
-    const struct message *in_history = history_find(history, own->seq);
-    int64_t seq;
-
-    if (in_history != NULL && !text_equal(in_history->message_uuid, own->message_uuid)) {
-        return true;
-    }
-    return !recent_find(&sequencer->ordered, own->message_uuid, &seq) || seq != own->seq;
+    return history_find(history, seq) != NULL && history->safe[seq % history_length];
 }
 
 void history_restore(const struct history *history, struct sequencer *sequencer)

@@ -25,14 +25,8 @@ struct message *history_find(const struct history *history, int64_t seq);
 /* Returns the lowest number above `seq` that the history has, or INT64_MAX. */
 int64_t history_next(const struct history *history, int64_t seq);
 
-/* Returns the numbered command with that UUID if it may have reached only the history queue, else NULL. */
-struct message *history_find_unsafe(const struct history *history, const struct sequencer *sequencer,
-                                    struct text message_uuid);
-
-/* `own` is an unconfirmed command of this sequencer. True if the history has another command under its
- * number, or has the same command under another number. `sequencer` must have seen the whole history. */
-bool history_contradicts(const struct history *history, const struct sequencer *sequencer,
-                         const struct message *own);
+/* True if the history has that command, and the broker has confirmed it. */
+bool history_is_safe(const struct history *history, int64_t seq);
 
 /* Resets `sequencer` to the commands that the broker has. */
 void history_restore(const struct history *history, struct sequencer *sequencer);

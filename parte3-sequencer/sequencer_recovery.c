@@ -6,6 +6,8 @@
 
 #define RECONNECT_MS 6000 /* a node's longest pause between two attempts to connect */
 
+#define AFTER_MAX (INT64_MAX / 16) /* the numbers after it still fit into a note */
+
 void sequencer_recovery_init(struct sequencer_recovery *recovery, struct sequencer *rule)
 {
     *recovery = (struct sequencer_recovery){.rule = rule, .checkpoint.summary.digest = SUMMARY_UNKNOWN};
@@ -42,6 +44,17 @@ bool sequencer_recovery_read(struct sequencer_recovery *recovery, struct message
     return is_unique;
 }
 
+bool sequencer_recovery_contradicts(const struct sequencer_recovery *recovery, const struct message *own)
+{
+    const struct message *in_history = history_find(&recovery->history, own->seq);
+    int64_t seq;
+
+    if (in_history != NULL && !text_equal(in_history->message_uuid, own->message_uuid)) {
+        return true;
+    }
+    return !recent_find(&recovery->rule->ordered, own->message_uuid, &seq) || seq != own->seq;
+}
+
 bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_contradicted, uint64_t now_ms)
 {
     bool another_sequencer_ran = is_contradicted || recovery->rule->next_seq - 1 > recovery->known_seq;
@@ -74,6 +87,11 @@ bool sequencer_recovery_hear(struct sequencer_recovery *recovery, int64_t seq)
     return true;
 }
 
+bool sequencer_recovery_believes(const struct sequencer_recovery *recovery, int64_t seq)
+{
+    return recovery->history.last_seq == 0 && seq <= AFTER_MAX;
+}
+
 bool sequencer_recovery_tick(struct sequencer_recovery *recovery, uint64_t now_ms)
 {
     if (!recovery->awaits_nodes || now_ms < recovery->connected_at_ms + RECONNECT_MS) {
@@ -83,7 +101,52 @@ bool sequencer_recovery_tick(struct sequencer_recovery *recovery, uint64_t now_m
     return true;
 }
 
+/* ---- repairing the checkpoint ---- */
+
+bool sequencer_recovery_wants_store(struct sequencer_recovery *recovery, uint64_t now_ms,
+                                    struct store_summary *to_beat)
+{
+    if (recovery->checkpoint.summary.skipped == 0 || now_ms < recovery->repair_at_ms) {
+        return false;
+    }
+    recovery->repair_at_ms = now_ms + REPAIR_MS;
+    *to_beat = recovery->checkpoint.summary;
+    return true;
+}
+
+bool sequencer_recovery_take_store(struct sequencer_recovery *recovery, int64_t seq,
+                                   struct store_summary summary, struct text snapshot)
+{
+    return seq < recovery->rule->next_seq &&
+           checkpoint_repair(&recovery->checkpoint, &recovery->history, seq, summary, snapshot);
+}
+
 /* ---- helping a node ---- */
+
+struct message *sequencer_recovery_next(const struct sequencer_recovery *recovery, int64_t seq)
+{
+    struct message *message = history_find(&recovery->history, seq);
+
+    return message != NULL ? message
+                           : history_find(&recovery->history, history_next(&recovery->history, seq));
+}
+
+struct message *sequencer_recovery_find(const struct sequencer_recovery *recovery,
+                                        const struct message *command)
+{
+    int64_t seq;
+    bool has_number = recent_find(&recovery->rule->ordered, command->message_uuid, &seq);
+
+    return has_number ? history_find(&recovery->history, seq) : NULL;
+}
+
+struct message *sequencer_recovery_find_unsafe(const struct sequencer_recovery *recovery,
+                                               const struct message *command)
+{
+    struct message *numbered = sequencer_recovery_find(recovery, command);
+
+    return numbered != NULL && !history_is_safe(&recovery->history, numbered->seq) ? numbered : NULL;
+}
 
 /* Records a request. Returns true if the node's previous request was for the same number. */
 static bool asks_again(struct sequencer_recovery *recovery, struct text node, int64_t from_seq)

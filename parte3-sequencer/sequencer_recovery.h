@@ -14,6 +14,7 @@ struct last_ask {
     int64_t seq;
 };
 
+/* The caller reads `checkpoint` and `awaits_nodes`, and changes no field. */
 struct sequencer_recovery {
     struct sequencer *rule; /* not owned */
     struct history history;
@@ -23,6 +24,7 @@ struct sequencer_recovery {
     bool found_nothing; /* the history was empty at the last connect */
     bool awaits_nodes;  /* the history is lost, and more nodes may report their numbers: commands must wait */
     uint64_t connected_at_ms;
+    uint64_t repair_at_ms; /* the earliest time for the next request for a node's store */
 
     struct last_ask last_asks[LAST_ASKS_MAX]; /* indexed by the hash of a node's name */
 };
@@ -38,15 +40,37 @@ void sequencer_recovery_confirmed(struct sequencer_recovery *recovery, struct me
 /* The broker's history has this command. Returns false if another command has the same number. */
 bool sequencer_recovery_read(struct sequencer_recovery *recovery, struct message *message);
 
-/* The whole history was read. `is_contradicted`: history_contradicts an unconfirmed command. Returns true if
+/* True if the history shows that another sequencer has used the number of `own`, or numbered that command. */
+bool sequencer_recovery_contradicts(const struct sequencer_recovery *recovery, const struct message *own);
+
+/* The whole history was read. `is_contradicted`: it contradicts an unconfirmed command. Returns true if
  * another sequencer has run: the caller must then drop its unconfirmed commands. */
 bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_contradicted, uint64_t now_ms);
 
 /* A node has applied the commands up to `seq`. Returns true if that shows that the history is lost. */
 bool sequencer_recovery_hear(struct sequencer_recovery *recovery, int64_t seq);
 
+/* True if the caller may pass the last number that a command carries to sequencer_recovery_hear. */
+bool sequencer_recovery_believes(const struct sequencer_recovery *recovery, int64_t seq);
+
 /* Called periodically while connected. Returns true when the commands that waited may get their numbers. */
 bool sequencer_recovery_tick(struct sequencer_recovery *recovery, uint64_t now_ms);
+
+/* Returns true if it is time to ask the nodes for a store that is better than `*to_beat`. */
+bool sequencer_recovery_wants_store(struct sequencer_recovery *recovery, uint64_t now_ms,
+                                    struct store_summary *to_beat);
+
+/* A node sent its store after command `seq`. Returns true if that has improved the checkpoint. */
+bool sequencer_recovery_take_store(struct sequencer_recovery *recovery, int64_t seq,
+                                   struct store_summary summary, struct text snapshot);
+
+/* These return a numbered command of the history, or NULL: the first from `seq` on; the copy of `command`;
+ * and that copy only if it may have reached no queue but the history. The caller gets no reference. */
+struct message *sequencer_recovery_next(const struct sequencer_recovery *recovery, int64_t seq);
+struct message *sequencer_recovery_find(const struct sequencer_recovery *recovery,
+                                        const struct message *command);
+struct message *sequencer_recovery_find_unsafe(const struct sequencer_recovery *recovery,
+                                               const struct message *command);
 
 enum sequencer_answer {
     ANSWER_NOTHING,

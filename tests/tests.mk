@@ -96,6 +96,9 @@ $(filter-out $(chat_tests),$(test_programs)): $(OUT)/libpaxos.a
 $(OUT)/libpaxos.a: $(call objects,$(paxos_sources)) tests/tests.mk
 	$(archive)
 
+$(filter $(OUT)/tests/unit/parte3-sequencer/%,$(unit_tests)): \
+	$(call objects,$(patsubst %,parte3-sequencer/%.c,sequencer sequencer_recovery history checkpoint))
+
 $(test_programs): $(lab_library) $(net_library) $(core_library)
 $(test_programs): $(OUT)/%: $(OUT)/obj/%.o
 	$(link)
