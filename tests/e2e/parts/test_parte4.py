@@ -51,6 +51,24 @@ def check_order(nodes, acknowledged=frozenset()):
     assert acknowledged - delivered_uuids(*nodes) == set()
 
 
+def test_a_follower_that_joins_asks_for_the_state_once():
+    """The leader has stopped, so no announcement or update can tell the new follower of the epoch."""
+    with group() as store:
+        leader, (first,) = start_all(store, followers=1)
+        leader.set("x", 1)
+        wait_until(lambda: first.store() == {"x": 1}, "the first follower has the update")
+        leader.stop()
+        late = store.start("late", "follower", NET_DELAY_MS="60000")  # its rule then never asks by a timer
+        late.wait_for("recover", where=lambda event: "installed_seq" in event)
+        assert [event["from_seq"] for event in late.events("recover") if "from_seq" in event] == [1]
+
+
+def test_a_node_without_a_broker_says_how_to_start_one():
+    with reserved_port() as port, group() as store:
+        node = store.start("follower1", "follower", ready=False, AMQP_URL=f"amqp://127.0.0.1:{port}")
+        node.wait_for("connect", where=message_has("build/lab broker"))
+
+
 def refusal(node, key, value):
     """Returns a follower's reply to SET, once it knows the leader."""
 
