@@ -46,7 +46,6 @@ x-broker: &broker
     RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: >-
       -setcookie ordem -kernel net_setuptime 2
       -rabbit cluster_nodes {[rabbit@rabbitmq,rabbit@rabbitmq2,rabbit@rabbitmq3],disc}
-      -rabbit cluster_partition_handling pause_minority
     RABBITMQ_CTL_ERL_ARGS: -setcookie ordem
 
 services:
