@@ -4,6 +4,8 @@
 #include "common/base/words.h"
 #include "common/system/file.h"
 
+#include <ctype.h>
+
 #define SOURCE_MAX (256 * 1024)
 
 static const struct cluster_property paxos[CLUSTER_PROPERTIES] = {
@@ -53,35 +55,69 @@ const struct cluster_task *cluster_task_find(const char *name)
 
 /* ---- a student's functions inside a rule ---- */
 
-/* Returns the name of the static function that this paragraph of C defines, or an empty text. */
-static struct text defined_in(const char *paragraph, const char *end, struct text *signature)
-{
-    const char *start = strstr(paragraph, "\nstatic ");
-    const char *body = start != NULL ? strstr(start, ")\n{") : NULL;
+/* One piece of a C file: a directive, a declaration or a function, with the comments before it. */
+struct piece {
+    struct text all;
+    struct text name, signature; /* of a static function, without the word "static"; otherwise empty */
+};
 
-    if (body == NULL || body > end) {
-        return text_of("");
-    }
-    start += strlen("\nstatic ");
-    *signature = (struct text){start, (size_t)(body + 1 - start)};
-    const char *name = strchr(start, '(');
-    while (name[-1] != ' ' && name[-1] != '*') {
-        name--;
-    }
-    return (struct text){name, strcspn(name, "(")};
+static bool is_name_byte(char byte)
+{
+    return isalnum((unsigned char)byte) || byte == '_';
 }
 
-static const char *paragraph_end(const char *paragraph)
+/* Returns the end of the comment, literal or directive that begins at `at`, or else the next byte. */
+static const char *skip_token(const char *at)
 {
-    const char *empty_line = strstr(paragraph, "\n\n");
-
-    return empty_line != NULL ? empty_line + 1 : paragraph + strlen(paragraph);
+    if (at[0] == '/' && at[1] == '*') {
+        const char *end = strstr(at + 2, "*/");
+        return end != NULL ? end + 2 : at + strlen(at);
+    }
+    bool is_literal = *at == '"' || *at == '\'';
+    if (!is_literal && *at != '#' && !(at[0] == '/' && at[1] == '/')) {
+        return at + 1;
+    }
+    char last = is_literal ? *at : '\n';
+    for (at++; *at != '\0' && *at != last; at++) {
+        at += at[0] == '\\' && at[1] != '\0';
+    }
+    return at + (*at == last);
 }
 
-static bool is_removed(const struct cluster_task *task, struct text function)
+/* `head` is the code before a piece's opening brace. */
+static void read_head(struct piece *piece, struct text head)
 {
-    return function.length > 0 &&
-           (text_is_one_of(function, task->functions) || text_is_one_of(function, task->helpers));
+    const char *parameters = memchr(head.bytes, '(', head.length);
+
+    if (parameters != NULL && text_skip(&head, "static") && !text_contains(head, text_of("="))) {
+        struct text before = text_trim((struct text){head.bytes, (size_t)(parameters - head.bytes)});
+        piece->name.bytes = before.bytes + before.length;
+        while (piece->name.bytes > before.bytes && is_name_byte(piece->name.bytes[-1])) {
+            piece->name = (struct text){piece->name.bytes - 1, piece->name.length + 1};
+        }
+        piece->signature = text_trim(head);
+    }
+}
+
+/* Follows the syntax, and not the layout, because a user's editor may have formatted the file. */
+static struct piece read_piece(const char *start)
+{
+    struct piece piece = {0};
+    const char *at = start, *code = NULL;
+    int depth = 0;
+
+    for (bool is_complete = false; !is_complete && *at != '\0'; at = skip_token(at)) {
+        if (code == NULL && is_name_byte(*at)) {
+            code = at;
+        }
+        if (*at == '{' && depth == 0 && code != NULL) {
+            read_head(&piece, (struct text){code, (size_t)(at - code)});
+        }
+        depth += (*at == '{') - (*at == '}');
+        is_complete = depth == 0 && strchr("#;}", *at) != NULL;
+    }
+    piece.all = (struct text){start, (size_t)(at - start)};
+    return piece;
 }
 
 /* A removed function leaves its prototype. The other static functions are renamed, so a solution may reuse
@@ -90,28 +126,24 @@ void cluster_task_source(const struct cluster_task *task, const char *top, const
                          struct buffer *out)
 {
     struct buffer source = {0};
+    struct piece piece;
 
     file_read(PATH_OF("%s/%s/%s", top, task->rules, task->file), SOURCE_MAX, &source);
     if (solution != NULL) {
         buffer_add_format(out, "#include \"%s\"\n", solution);
     }
-    for (const char *at = buffer_string(&source), *end; *at != '\0'; at = end) {
-        struct text signature = {0};
-        end = paragraph_end(at);
-        struct text name = defined_in(at, end, &signature);
-        const char *closing_brace = strstr(at, "\n}\n");
-        if (is_removed(task, name) && closing_brace != NULL) {
-            end = closing_brace + strlen("\n}\n");
-            if (text_is_one_of(name, task->functions)) {
-                buffer_add_format(out, "\n%.*s;\n", (int)signature.length, signature.bytes);
+    for (const char *at = buffer_string(&source); *at != '\0'; at += piece.all.length) {
+        piece = read_piece(at);
+        struct text name = piece.name;
+        if (name.length > 0 && text_is_one_of(name, task->functions)) {
+            buffer_add_format(out, "\n\n%.*s;", (int)piece.signature.length, piece.signature.bytes);
+        } else if (name.length == 0 || !text_is_one_of(name, task->helpers)) {
+            if (name.length > 0 && solution != NULL) {
+                buffer_add_format(out, "\n#define %.*s(...) given_%.*s(__VA_ARGS__)\n", (int)name.length,
+                                  name.bytes, (int)name.length, name.bytes);
             }
-            continue;
+            buffer_add_text(out, piece.all);
         }
-        if (name.length > 0 && solution != NULL) {
-            buffer_add_format(out, "#define %.*s(...) given_%.*s(__VA_ARGS__)\n", (int)name.length,
-                              name.bytes, (int)name.length, name.bytes);
-        }
-        buffer_add(out, at, (size_t)(end - at));
     }
     buffer_free(&source);
 }
