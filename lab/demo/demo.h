@@ -63,9 +63,6 @@ bool demo_blame_rule(struct demo *demo, const struct demo_run *run);
 
 /* ---- demo_plan.c ---- */
 
-/* The number of runs of each part on a bad network. */
-unsigned demo_count_seeds(const struct demo *demo);
-
 /* Returns an error if the part is not built, or lacks RabbitMQ. */
 int demo_check_part(const struct demo *demo, const struct part_plan *plan, struct error *error);
 

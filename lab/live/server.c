@@ -99,17 +99,7 @@ void live_server_publish(struct live_server *server)
 
 /* ---- requests ---- */
 
-/* A parameter of the query; empty if it is missing. The page's parameters need no decoding. */
-static struct text parameter(const struct http_request *request, const char *name)
-{
-    for (struct text query = request->query; query.length > 0;) {
-        struct text value = text_take(&query, '&');
-        if (text_is(text_take(&value, '='), name)) {
-            return value;
-        }
-    }
-    return text_of("");
-}
+/* The page's parameters need no decoding. */
 
 static void get_page(struct live_server *server, struct http_exchange *exchange,
                      const struct http_request *request)
@@ -139,11 +129,12 @@ static void get_frame(struct live_server *server, struct http_exchange *exchange
 static void get_state(struct live_server *server, struct http_exchange *exchange,
                       const struct http_request *request)
 {
+    struct text frame = http_query_find(request->query, "frame");
     int64_t known = 0;
 
-    text_to_int(parameter(request, "after"), 0, server->version, &known);
-    if (parameter(request, "frame").length > 0) {
-        get_frame(server, exchange, parameter(request, "frame"));
+    text_to_int(http_query_find(request->query, "after"), 0, server->version, &known);
+    if (frame.length > 0) {
+        get_frame(server, exchange, frame);
     } else if (server->published.state.length > 0 && known != server->version) {
         reply_frame(server, exchange, &server->published, known < server->diagram_version);
     } else if (server->waiting_count < HTTP_CONNECTIONS_MAX) {
@@ -159,12 +150,12 @@ static void post_vote(struct live_server *server, struct http_exchange *exchange
                       const struct http_request *request)
 {
     struct question *question = &server->session->player.question;
-    struct text voter = parameter(request, "voter");
+    struct text voter = http_query_find(request->query, "voter");
     int64_t answer;
 
-    if (voter.length == 0 || !text_to_int(parameter(request, "answer"), 0, INT_MAX, &answer)) {
+    if (voter.length == 0 || !text_to_int(http_query_find(request->query, "answer"), 0, INT_MAX, &answer)) {
         http_fail(exchange, HTTP_BAD_REQUEST, "a vote needs question, voter and answer");
-    } else if (!question_vote(question, parameter(request, "question"), voter, (int)answer)) {
+    } else if (!question_vote(question, http_query_find(request->query, "question"), voter, (int)answer)) {
         http_fail(exchange, HTTP_CONFLICT, "this question is closed, or has no such answer");
     } else {
         reply(exchange, cJSON_CreateObject());
@@ -227,7 +218,7 @@ static void post_do(struct live_server *server, struct http_exchange *exchange,
 
 static bool has_key(const struct live_server *server, const struct http_request *request)
 {
-    struct text key = parameter(request, "key");
+    struct text key = http_query_find(request->query, "key");
     return key.length == strlen(server->key) && sodium_memcmp(key.bytes, server->key, key.length) == 0;
 }
 

@@ -539,13 +539,20 @@ bool http_decode(struct text encoded, bool plus, struct buffer *out)
     return true;
 }
 
-bool http_query_get(struct text query, const char *name, struct buffer *out)
+struct text http_query_find(struct text query, const char *name)
 {
     while (query.length > 0) {
         struct text value = text_take(&query, '&');
         if (text_is(text_take(&value, '='), name)) {
-            return http_decode(value, true, out);
+            return value;
         }
     }
-    return false;
+    return text_of(NULL);
+}
+
+bool http_query_get(struct text query, const char *name, struct buffer *out)
+{
+    struct text value = http_query_find(query, name);
+
+    return value.bytes != NULL && http_decode(value, true, out);
 }

@@ -53,6 +53,9 @@ void http_fail(struct http_exchange *exchange, enum http_status status, const ch
 /* Adds a header; call it before the answer. A header with a control character in its value is left out. */
 void http_add_header(struct http_exchange *exchange, const char *name, struct text value);
 
+/* The first parameter `name`, not decoded. It has NULL bytes if it is absent. */
+struct text http_query_find(struct text query, const char *name);
+
 /* Appends the decoded value of the first parameter `name` to `out`. Returns false if that parameter is absent
  * or wrongly encoded. */
 bool http_query_get(struct text query, const char *name, struct buffer *out);
