@@ -52,8 +52,10 @@ static void log_loss(struct replica *replica, struct loss loss)
     const char *numbers = loss.first == loss.last ? STRING_OF("number %lld", (long long)loss.first)
                                                   : STRING_OF("numbers %lld to %lld", (long long)loss.first,
                                                               (long long)loss.last);
-    log_say(&replica->shell.log, LOG_ERROR, "recover",
-            "updates of an earlier leader are lost (%s), although clients may have got ok for them", numbers);
+    replica_log_loss(
+        replica, LOG_ERROR,
+        STRING_OF("updates of an earlier leader are lost (%s), although clients may have got ok for them",
+                  numbers));
 }
 
 void audit_received(struct audit *audit, const struct message *update)

@@ -136,8 +136,11 @@ static void on_signal(struct runtime *runtime, const char *name)
  * still says "sent", although the sequencer may be down and only the broker has the command. */
 static const char *sentence_for_people(const char *sentence)
 {
-    if (strcmp(sentence, "sent to the sequencer") == 0) {
+    if (strcmp(sentence, KV_SENT_TO_SEQUENCER) == 0) {
         return _("queued for the sequencer");
+    }
+    if (strcmp(sentence, KV_APPLIED_ALREADY) == 0) {
+        return _("applied here already");
     }
     return sentence[0] != '\0' ? _(sentence) : sentence;
 }

@@ -45,6 +45,10 @@ struct kv_reply {
     const char *warning;               /* a caveat that comes with an "ok"; usually NULL */
 };
 
+/* Programs compare these sentences of a reply, so they never change. kv_client.c words them for people. */
+#define KV_APPLIED_ALREADY   "applied here already"
+#define KV_SENT_TO_SEQUENCER "sent to the sequencer"
+
 /* Replies without a sequence number. `warning` may be NULL. */
 struct kv_reply kv_ok(const char *message, const char *warning);
 struct kv_reply kv_error(const char *message);

@@ -144,10 +144,9 @@ static void on_publisher_state(struct amqp_link *link, const struct amqp_connect
 /* Says once how to start a broker, if none listens when this process starts. Compose starts its own. */
 static void suggest_broker(struct links *links, const struct amqp_connection_state *state)
 {
-    bool is_absent = !state->connected && strcasestr(state->reason, "connection refused") != NULL;
     bool is_in_compose = links->log->options.group != NULL;
 
-    if (is_absent && !is_in_compose && !links->ready && !links->has_suggested_broker) {
+    if (state->is_refused && !is_in_compose && !links->ready && !links->has_suggested_broker) {
         links->has_suggested_broker = true;
         log_say(links->log, LOG_INFO, "connect",
                 "to start a broker, run `build/lab broker`; if it prints a port other than 5672, export its "
@@ -162,7 +161,7 @@ static void on_consumer_state(struct amqp_link *link, const struct amqp_connecti
     if (state->connected && state->queue_made) {
         log_say(links->log, LOG_INFO, "connect", "the queue is new: it lacks earlier commands");
     }
-    links->is_name_taken = !state->connected && strstr(state->reason, links->name_conflict) != NULL;
+    links->is_name_taken = state->held_lock != NULL && strcmp(state->held_lock, links->lock) == 0;
     suggest_broker(links, state);
     announce_when_ready(links);
     links->on_state(links, state);

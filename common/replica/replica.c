@@ -25,6 +25,15 @@ void replica_log_state(struct replica *replica, int64_t seq, int64_t epoch, stru
     event_state(&replica->shell.log, &replica->store);
 }
 
+void replica_log_loss(struct replica *replica, enum log_level level, const char *sentence)
+{
+    if (log_begin(&replica->shell.log, level, "recover")) {
+        log_string(&replica->shell.log, "message", sentence);
+        log_json(&replica->shell.log, "data_loss", text_of("true"));
+        log_end(&replica->shell.log);
+    }
+}
+
 void replica_install(struct replica *replica, const struct recovery_note *note)
 {
     struct error error;
@@ -71,7 +80,7 @@ void replica_log_discard(struct replica *replica, const struct message *message)
 /* Answers a request whose command is part of an installed state, and so will not be delivered. */
 static void answer_installed(struct replica *replica, struct request *request)
 {
-    struct kv_reply reply = {.ok = true, .message = N_("applied here already"), .seq = request->seq};
+    struct kv_reply reply = {.ok = true, .message = KV_APPLIED_ALREADY, .seq = request->seq};
 
     recent_add(&replica->applied, request->message->message_uuid, request->seq);
     if (request->wait && request->call != NULL) {
@@ -121,7 +130,7 @@ bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const
     if (request == NULL && !applied) {
         return false;
     }
-    reply.message = applied ? N_("applied here already") : "read here already";
+    reply.message = applied ? KV_APPLIED_ALREADY : "read here already";
     requests_answer_call(&replica->requests, call, message, reply);
     return true;
 }

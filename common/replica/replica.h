@@ -51,7 +51,7 @@ bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const
                           bool wait);
 
 /* Publishes a message, and fails its request if the link refuses it. In a part with recovery, the message
- * must be a client's command. A command for a sequencer also gets the member "after", with `applied_seq`. */
+ * must be a client's command. A command for a sequencer also carries `applied_seq`, as `route.after`. */
 void replica_send(struct replica *replica, struct message *message, const char *exchange,
                   const char *routing_key);
 
@@ -76,5 +76,8 @@ void replica_install(struct replica *replica, const struct recovery_note *note);
 
 /* Logs that the store now has the state after command `seq`. A negative `epoch` is left out. */
 void replica_log_state(struct replica *replica, int64_t seq, int64_t epoch, struct text from);
+
+/* Logs that the store lacks commands that no process can supply. The field `data_loss` marks the line. */
+void replica_log_loss(struct replica *replica, enum log_level level, const char *sentence);
 
 #endif

@@ -104,6 +104,7 @@ static void add_verdict(struct drawn_run *run, enum guarantee guarantee, cJSON *
         document_add_int(item, "file", event->place.source);
         document_add_int(item, "line", event->place.number);
         document_add_text(item, "text", drawn_run_line(run, verdict->evidence[i]));
+        cJSON_AddBoolToObject(item, "is_reorder", history_is_fault(run->history, event, "reorder"));
     }
 }
 

@@ -341,9 +341,11 @@ void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
             return;
         }
     }
-    bool logs_arrivals = find_arrival(history, process, HISTORY_NONE) != HISTORY_NONE;
-    buffer_add_string(&verdict->story,
-                      logs_arrivals
-                          ? _(": the command never arrived there, and the logs do not show the cause")
-                          : _("; the logs do not show the cause"));
+    if (find_arrival(history, process, HISTORY_NONE) != HISTORY_NONE) {
+        buffer_add_string(&verdict->story,
+                          _(": the command never arrived there, and the logs do not show the cause"));
+    } else {
+        verdict->doubt_at = verdict->story.length;
+        buffer_add_string(&verdict->story, _("; the logs do not show the cause"));
+    }
 }

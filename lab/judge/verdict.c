@@ -4,7 +4,7 @@
 void verdict_doubt_with(struct verdict *verdict, const char *reason, const struct sentence_part *parts)
 {
     verdict->outcome = OUTCOME_UNKNOWN;
-    verdict->count = verdict->evidence_count = 0;
+    verdict->count = verdict->evidence_count = verdict->doubt_at = 0;
     buffer_clear(&verdict->story);
     buffer_clear(&verdict->finding);
     sentence_add_parts(&verdict->finding, verdict->history, reason, parts);

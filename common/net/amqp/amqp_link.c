@@ -202,7 +202,9 @@ static void report_state(struct amqp_client *client, const char *reason)
     struct amqp_connection_state state = {.connected = link->connected,
                                           .queue_made = link->connected && client->setup.queue_made,
                                           .broker = client->broker->url->broker,
-                                          .reason = reason};
+                                          .reason = reason,
+                                          .is_refused = client->session.is_refused,
+                                          .held_lock = client->setup.held_lock};
     char host[TARGET_HOST_MAX];
 
     if (link->connected && own_address_toward(client->broker->url->host, host) && !is_loopback(host)) {
@@ -737,6 +739,8 @@ static void on_lost(struct amqp_session *session)
     } else if (!client->link->closing) {
         report_failure(client, session->error.text);
     }
+    session->is_refused = false;
+    client->setup.held_lock = NULL;
 }
 
 /* ---- connecting ---- */

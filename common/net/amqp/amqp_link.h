@@ -85,6 +85,8 @@ struct amqp_connection_state {
     bool queue_made;    /* this link created a lasting queue that it consumes: earlier messages are missing */
     const char *broker; /* host:port; valid during the call, as is `reason` */
     const char *reason; /* NULL if connected */
+    bool is_refused;    /* no process listens at the broker's address */
+    const char *held_lock; /* the name of an AMQP_LOCK that another connection holds, or NULL */
     /* This machine's address in the broker's network. NULL unless the URL has a numeric address beyond
      * loopback. */
     const char *own_host;

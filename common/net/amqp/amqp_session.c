@@ -570,6 +570,7 @@ static int dial_next(struct amqp_session *session, int reason)
         session->next_address = session->next_address->ai_next;
     }
     if (reason != 0) {
+        session->is_refused = reason == ECONNREFUSED;
         return error_set_errno(&session->error, ERROR_NETWORK, reason, "no connection");
     }
     return 0;

@@ -49,6 +49,7 @@ struct amqp_session {
     void (*on_lost)(struct amqp_session *); /* reading has failed, or a callback has returned an error */
 
     struct error error;
+    bool is_refused; /* `error` is a refused connection; the owner clears it */
     struct buffer output;
     unsigned heartbeat_ms; /* as agreed with the broker */
     bool is_uploading;     /* the socket has accepted only a part of `output`; the owner clears it */

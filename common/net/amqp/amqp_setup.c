@@ -118,6 +118,7 @@ static int report_conflict(struct amqp_setup *setup)
         return error_set(&setup->session->error, ERROR_BROKER,
                          "waiting for the broker to drop this process's old connection");
     }
+    setup->held_lock = step->name;
     if (step->conflict != NULL) {
         return error_set(&setup->session->error, ERROR_BROKER, "%s", step->conflict);
     }

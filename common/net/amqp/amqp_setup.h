@@ -40,6 +40,7 @@ struct amqp_setup {
     void (*on_ready)(struct amqp_setup *);                     /* the main channel is open, in confirm mode */
 
     bool queue_made;              /* see amqp_connection_state; the owner clears it */
+    const char *held_lock;        /* the same */
     bool old_connection_may_live; /* the broker may not have noticed its end; the owner sets this */
 
     /* Private. */

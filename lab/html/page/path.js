@@ -4,7 +4,7 @@
  * @typedef {{number: number, type: string, key: ?string, value: ?string}} Command
  * @typedef {{kind: string, process: number, t: number, rank: number, cause: number, write: Write}} Step
  * @typedef {{command: Command, steps: Step[]}} Write
- * @typedef {{name: string, outcome: string, evidence: {event: number, text: string}[]}} Verdict
+ * @typedef {{name: string, outcome: string, evidence: {event: number, is_reorder: boolean}[]}} Verdict
  */
 
 const CANDIDATE_WRITES = 60; /* the first ones of a run */
@@ -28,7 +28,7 @@ const PREFERRED_GUARANTEES = [
 function mostInstructiveVerdict(verdicts) {
   const violated = verdicts.filter(hasCounterexample);
   const named = (name) => violated.find((verdict) => verdict.name === name);
-  if (named("fifo")?.evidence.some(({ text }) => text.includes('"reorder"'))) return named("fifo");
+  if (named("fifo")?.evidence.some((line) => line.is_reorder)) return named("fifo");
   return PREFERRED_GUARANTEES.map(named).find(Boolean) ?? violated[0];
 }
 

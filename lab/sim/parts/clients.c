@@ -1,6 +1,7 @@
 /* Simulated clients. They call the gRPC service of parts 2 to 4, and type at the prompt of Parte 1. */
 #include "common/net/grpc/grpc_server.h"
 #include "common/replica/kv_client.h"
+#include "common/replica/kv_service.h"
 #include "common/term/prompt.h"
 #include "lab/sim/parts/simulation.h"
 
@@ -159,7 +160,7 @@ bool clients_see_commands(struct sim_process *node, unsigned first, bool only_pu
         const char *reply = clients.calls[i].reply;
         bool is_acknowledged = reply != NULL && strstr(reply, "\"ok\"") != NULL;
         /* A restarted leader answers a retry from its log, even if it has never published that update. */
-        if (is_acknowledged && only_published && strstr(reply, "applied here already") != NULL) {
+        if (is_acknowledged && only_published && strstr(reply, KV_APPLIED_ALREADY) != NULL) {
             continue;
         }
         /* The store is a string within the reply, so its quotes are escaped. */

@@ -145,9 +145,9 @@ static int64_t epoch_in(struct text line)
     return strtoll(found + strlen(field), NULL, 10);
 }
 
-static bool contains(struct text line, const char *words)
+static bool has_field(struct text line, const char *name)
 {
-    return memmem(line.bytes, line.length, words, strlen(words)) != NULL;
+    return text_contains(line, text_of(STRING_OF(",\"%s\":", name)));
 }
 
 static void take_line(struct log_watcher *watcher, enum log_level level, const char *event, struct text line)
@@ -165,10 +165,9 @@ static void take_line(struct log_watcher *watcher, enum log_level level, const c
     } else if (strcmp(event, "hold") == 0) {
         process->holds = true;
     } else if (strcmp(event, "recover") == 0 && level >= LOG_WARNING) {
-        sim.has_logged_loss |=
-            contains(line, "skipping") || contains(line, "store lacks") || contains(line, "are lost");
+        sim.has_logged_loss |= has_field(line, "data_loss");
     } else if (strcmp(event, "recover") == 0) {
-        process->asks = !contains(line, "installed");
+        process->asks = !has_field(line, "installed_seq");
         if (process->asks) {
             sim.asked_ms = sim.now_ms;
         } else {

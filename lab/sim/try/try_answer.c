@@ -112,12 +112,11 @@ static void print_commands(struct search *search, unsigned finding)
 }
 
 /* The judge gets no receipts here, so it often cannot name a cause. The steps below its sentence do. */
-static struct text without_doubt(struct text story)
+static struct text story_without_doubt(const struct verdict *verdict)
 {
-    const char *doubt = _("; the logs do not show the cause");
-    const char *found = memmem(story.bytes, story.length, doubt, strlen(doubt));
+    struct text story = buffer_text(&verdict->story);
 
-    return found != NULL ? (struct text){story.bytes, (size_t)(found - story.bytes)} : story;
+    return verdict->doubt_at > 0 ? text_cut(story, verdict->doubt_at) : story;
 }
 
 static void print_finding(struct search *search, unsigned finding)
@@ -132,7 +131,7 @@ static void print_finding(struct search *search, unsigned finding)
     search_replay_smallest(search, finding);
     saved_run_write(search, finding);
     if (finding < FINDING_PROBLEM) {
-        struct text story = without_doubt(buffer_text(&verdict->story));
+        struct text story = story_without_doubt(verdict);
         buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)story.length, story.bytes);
     } else {
         buffer_add_format(&sentence, _("In %" PRIu64 " of %" PRIu64 " runs: %s."),
