@@ -59,6 +59,14 @@ static inline const struct json_member *json_object_get(const struct json_object
     return json_object_find(object, text_of(name));
 }
 
+/* The text of a member, or "" if there is none. */
+static inline struct text json_object_text(const struct json_object *object, const char *name)
+{
+    const struct json_member *member = json_object_get(object, name);
+
+    return member != NULL ? member->text : text_of("");
+}
+
 /* As json_object_get, but treats a null member as absent. */
 static inline const struct json_member *json_object_value(const struct json_object *object, const char *name)
 {

@@ -1,5 +1,5 @@
 /* `lab race`: the service `demo` of a Compose project. It stages an experiment in the running group
- * (race_script.h), and shows what each replica did.
+ * (race/script.h), and shows what each replica did.
  *
  * The lab does not start the group, and cannot signal its members. It uses only the folder that they share
  * (common/log/group_folder.h) and the part's own client. */

@@ -4,26 +4,23 @@
 #include "common/config.h"
 
 static const struct ending {
-    const char *part, *next_folder;
+    const char *part;
     const char *coordinator,
         *service; /* its names in the log and in the Compose file; NULL if it is elected */
     const char *before_kill, *after_kill;
 } endings[] = {
-    {"parte1", "parte2-multipub"},
-    {"parte2", "parte3-sequencer"},
-    {"parte3", "parte4-leader", "sequencer", "sequencer",
+    {"parte1"},
+    {"parte2"},
+    {"parte3", "sequencer", "sequencer",
      N_("Each write needs the sequencer. Kill it, and run this demo again:"),
      N_("Without the sequencer, no write gets a number. To start it again:")},
-    {"parte4", "paxos", "leader", "kv4_leader",
-     N_("Each write needs the leader. Kill it, and run this demo again:"),
+    {"parte4", "leader", "kv4_leader", N_("Each write needs the leader. Kill it, and run this demo again:"),
      N_("No follower takes over from a dead leader. To start it again:")},
-    {"paxos", "parte5-chat", NULL, NULL,
-     N_("Paxos also replaces a dead leader. Kill the leader, and run this demo again:"),
+    {"paxos", NULL, NULL, N_("Paxos also replaces a dead leader. Kill the leader, and run this demo again:"),
      N_("Another proposer leads, so the writes go on. To start the dead one again:")},
-    {"parte5", NULL, NULL, NULL,
-     N_("A backup replaces a dead primary. Kill the primary, and run this demo again:"),
+    {"parte5", NULL, NULL, N_("A backup replaces a dead primary. Kill the primary, and run this demo again:"),
      N_("The chat goes on without the dead server. To start it again:")},
-    {"parte5-ha", NULL, NULL, NULL,
+    {"parte5-ha", NULL, NULL,
      N_("A standby replaces a dead leader. Kill the leader, and run this demo again:"),
      N_("The chat goes on without the dead server. To start it again:")},
 };
@@ -98,7 +95,7 @@ void race_ending_print(const struct readiness *group, enum race_outcome outcome)
     } else if (group->plan->leader_alias != NULL) {
         suggest_failover(ending, group);
     }
-    if (ending->next_folder != NULL) {
-        printf(_("The next part: cd ../%s\n"), ending->next_folder);
+    if (group->plan->next != NULL) {
+        printf(_("The next part: cd ../%s\n"), part_plan_folder(part_plan_find(group->plan->next)));
     }
 }

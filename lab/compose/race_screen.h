@@ -2,7 +2,7 @@
 #ifndef ORDEM_RACE_SCREEN_H
 #define ORDEM_RACE_SCREEN_H
 
-#include "lab/compose/race_script.h"
+#include "lab/compose/containers.h"
 #include "lab/report/report.h"
 
 /* The values are the exit statuses, as in `lab demo`. */
@@ -16,7 +16,7 @@ enum race_outcome {
 void race_screen_begin(const struct part_plan *plan);
 
 /* Prints the replicas side by side, the verdicts, and what they mean. */
-enum race_outcome race_screen_end(const struct race *race, const struct report *report);
+enum race_outcome race_screen_end(const struct containers *group, const struct report *report);
 
 /* Prints a sentence that limits the result. */
 void race_screen_warn(const char *sentence);

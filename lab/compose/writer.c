@@ -4,7 +4,6 @@
 #include "common/base/uuid.h"
 #include "common/config.h"
 #include "common/term/line_fifo.h"
-#include "lab/compose/tally.h"
 #include "lab/plan/run_programs.h"
 
 #include <fcntl.h>
@@ -21,7 +20,7 @@ static void type(struct writer *writer, const char *line)
 }
 
 /* With accounts, each race registers new users: a fixed password would be public. */
-static void enter_chat(struct writer *writer, const char *name)
+static void log_in(struct writer *writer, const char *name)
 {
     if (text_is_caseless(text_of(config_text("ACCOUNTS", "none")), "passwords")) {
         const char *account = STRING_OF("%s-%.8s %s", name, uuid_new().text, uuid_new().text);
@@ -30,7 +29,6 @@ static void enter_chat(struct writer *writer, const char *name)
     } else {
         type(writer, STRING_OF("login %s", name));
     }
-    type(writer, "create " RACE_CHANNEL); /* only the first user succeeds */
 }
 
 static void on_end(struct child *client)
@@ -65,7 +63,7 @@ static int start_client(struct writer *writer, uv_loop_t *loop, const struct wri
     environment_free(&environment);
     writer->is_running = code == 0;
     if (writer->is_running && is_chat) {
-        enter_chat(writer, name);
+        log_in(writer, name);
     }
     return code;
 }
@@ -81,13 +79,19 @@ int writer_open(struct writer *writer, uv_loop_t *loop, const struct writer_opti
     return start_client(writer, loop, options, error);
 }
 
-void writer_send(struct writer *writer, const char *key, const char *value)
+void writer_send(struct writer *writer, struct race_set set)
 {
     if (part_is_chat(writer->plan)) {
-        type(writer, STRING_OF("pub " RACE_CHANNEL " %s", value));
+        type(writer, STRING_OF("create %s", set.key)); /* only the first user succeeds */
+        type(writer, STRING_OF("pub %s %s", set.key, set.value));
     } else {
-        type(writer, STRING_OF("SET %s %s", key, value));
+        type(writer, STRING_OF("SET %s %s", set.key, set.value));
     }
+}
+
+void writer_finish(struct writer *writer)
+{
+    type(writer, "exit");
 }
 
 void writer_close(struct writer *writer)

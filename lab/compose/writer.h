@@ -4,6 +4,7 @@
 #define ORDEM_WRITER_H
 
 #include "lab/plan/part_plan.h"
+#include "lab/race/tally.h"
 #include "lab/run/child.h"
 
 struct writer_options {
@@ -21,12 +22,15 @@ struct writer {
     bool is_running; /* the client has not ended */
 };
 
-/* Starts the client. A user of the chat also logs in and creates the channel. */
+/* Starts the client. A user of the chat also logs in. */
 int writer_open(struct writer *writer, uv_loop_t *loop, const struct writer_options *options,
                 struct error *error);
 
-/* Types a SET, or a publication of `value`. */
-void writer_send(struct writer *writer, const char *key, const char *value);
+/* Types a SET, or a publication. */
+void writer_send(struct writer *writer, struct race_set set);
+
+/* Lets the client exit once it has the answers to all typed lines. Its status is 1 if one was refused. */
+void writer_finish(struct writer *writer);
 
 /* Stops the client. Run the loop until `is_running` is false. */
 void writer_close(struct writer *writer);

@@ -57,7 +57,7 @@ static bool is_at_all_replicas(const struct report *report, uint32_t command)
     return true;
 }
 
-static enum side_finding judge_stage(const struct report *report, enum side_stage stage)
+static enum finding judge_stage(const struct report *report, enum side_stage stage)
 {
     const struct history *history = &report->history;
     const struct judgement *judgement = &report->judgement;
@@ -199,7 +199,8 @@ enum guarantee side_broken_promise(const struct side *side)
 {
     const struct run_options *run = &side->run;
     /* Such a part promises delivery only if its coordinator returns. */
-    bool has_stopped = run->experiment == EXPERIMENT_CRASH && !run_expects_third_write(run);
+    bool has_stopped =
+        run->experiment == EXPERIMENT_CRASH && !part_expects_third_write(side->plan, run->experiment);
     /* Across a partition, only a part that needs a majority promises anything. */
     bool is_judged = run->experiment == EXPERIMENT_PARTITION
                          ? side->partition.outcome != PARTITION_UNKNOWN && run_needs_majority(run)
@@ -214,15 +215,15 @@ enum guarantee side_broken_promise(const struct side *side)
 
 bool side_is_unexpected(const struct side *side)
 {
-    enum side_finding race = side->findings[SIDE_RACE];
-    enum side_finding third = side->findings[SIDE_THIRD_WRITE];
-    enum side_finding expected =
-        part_plan_keeps(side->plan, PROMISE_CONVERGENCE) ? FINDING_AGREE : FINDING_DIFFER;
+    enum finding race = side->findings[SIDE_RACE];
+    enum finding third = side->findings[SIDE_THIRD_WRITE];
+    enum finding expected = part_plan_keeps(side->plan, PROMISE_CONVERGENCE) ? FINDING_AGREE : FINDING_DIFFER;
 
     if (race != FINDING_UNKNOWN && race != expected) {
         return true;
     }
-    if (third != FINDING_UNKNOWN && (third == FINDING_AGREE) != run_expects_third_write(&side->run)) {
+    if (third != FINDING_UNKNOWN &&
+        (third == FINDING_AGREE) != part_expects_third_write(side->plan, side->run.experiment)) {
         return true;
     }
     return partition_is_unexpected(&side->partition, &side->run) ||

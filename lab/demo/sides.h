@@ -1,10 +1,11 @@
-/* `lab demo PART PART`: one experiment (run/staged_race.h) in two parts, side by side. sides.c reads the
+/* `lab demo PART PART`: one experiment (race/script.h) in two parts, side by side. sides.c reads the
  * results from the logs, and sides_screen.c prints them. */
 #ifndef ORDEM_SIDES_H
 #define ORDEM_SIDES_H
 
 #include "lab/demo/partition.h"
 #include "lab/options/options.h"
+#include "lab/race/stories.h"
 #include "lab/report/matrix.h"
 
 #include <limits.h>
@@ -14,15 +15,6 @@
 #define SIDE_WORDS_MAX 400
 
 enum side_stage { SIDE_RACE, SIDE_THIRD_WRITE, SIDE_STAGES };
-
-/* Whether the replicas applied the writes of one stage, and whether they converged. */
-enum side_finding {
-    FINDING_UNKNOWN,
-    FINDING_AGREE,       /* all replicas have applied them, and end with the same value */
-    FINDING_DIFFER,      /* all replicas have applied them, and end with different values */
-    FINDING_UNDELIVERED, /* a replica lacks one */
-    FINDING_REFUSED      /* a node has answered one with an error */
-};
 
 /* A run that measures the cost of a write. */
 struct side_size {
@@ -43,7 +35,7 @@ struct side {
     struct report report;
     uint32_t shown[SIDE_REPLICAS]; /* processes; the last one received the writes in the opposite order */
     size_t shown_count;
-    enum side_finding findings[SIDE_STAGES];
+    enum finding findings[SIDE_STAGES];
     struct partition_result partition; /* replaces the findings in EXPERIMENT_PARTITION */
 };
 

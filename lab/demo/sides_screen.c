@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "lab/demo/sides.h"
 #include "lab/report/columns.h"
+#include "lab/run/staged_race.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -15,32 +16,10 @@
 #define LABEL_WIDTH   15 /* of the last lines */
 #define NAME_MAX_SIZE 40
 
+#define LAST_NODE "node3"
 #define SHOW_CODE "make lessons PART="
 
 static const char *const margins[SIDES_MAX] = {"  ", " │  "};
-
-/* The words for an experiment. The logs decide which of them appear. */
-static const struct story {
-    const char *heading;           /* of the third write */
-    const char *success, *failure; /* below a part's events */
-    const char *gain, *loss;       /* of the second part, if only one of the parts succeeds */
-    enum side_finding failing;     /* the finding that `failure` describes */
-} stories[EXPERIMENT_COUNT] = {
-    [EXPERIMENT_RACE] = {NULL, N_("the replicas agree"), N_("the replicas differ"),
-                         N_("all replicas apply the writes in one order (total order)"),
-                         N_("the replicas may differ"), FINDING_DIFFER},
-    [EXPERIMENT_LOSS] = {N_("Then a client writes y = 3, and the network loses the packet for node3."),
-                         N_("the packet is sent again"), N_("node3 never gets the write"),
-                         N_("a lost packet no longer loses a write (reliable delivery)"),
-                         N_("a lost packet loses a write"), FINDING_UNDELIVERED},
-    [EXPERIMENT_ANY_NODE] = {N_("Then a client writes y = 3 at node2."), N_("node2 takes the write"),
-                             N_("node2 refuses: it is a follower"), N_("every node takes writes"),
-                             N_("only the leader takes writes"), FINDING_REFUSED},
-    [EXPERIMENT_CRASH] = {N_("Then the leader is killed, and stays dead. A client writes y = 3."),
-                          N_("a new leader takes the write"), N_("no process takes over: writes stop"),
-                          N_("a dead leader is replaced (failover)"), N_("one crash stops all writes"),
-                          FINDING_UNDELIVERED},
-};
 
 static const struct story *story_of(const struct sides *sides, enum side_stage stage)
 {
@@ -63,31 +42,55 @@ static bool shows_paxos(const struct sides *sides)
     return part_is_paxos(sides->items[0].plan) || part_is_paxos(sides->items[sides->count - 1].plan);
 }
 
-/* A screen with a third write has no room for add_cause, so its heading says who swaps the writes. */
-static const char *heading_of_race(const struct sides *sides)
+/* The node that the experiment's story is about. */
+static const char *subject_of(enum run_experiment experiment)
 {
-    bool has_learners = shows_paxos(sides);
-
-    if (shows_own_rule(sides)) {
-        return _("The writes x = 1 and x = 2 are in flight together. x = 1 is late at node3.");
-    }
-    if (sides->experiment != EXPERIMENT_RACE && sides->items[0].plan->agrees) {
-        return has_learners
-                   ? _("One process orders x = 1 and x = 2. As a test, the lab swaps them at replica 3.")
-                   : _("One publisher orders x = 1 and x = 2. As a test, the lab swaps them at node3.");
-    }
-    return has_learners ? _("The writes x = 1 and x = 2 are in flight together. Replica 3 gets x = 2 first.")
-                        : _("The writes x = 1 and x = 2 are in flight together. node3 receives x = 2 first.");
+    return experiment == EXPERIMENT_ANY_NODE ? "node2" : LAST_NODE;
 }
 
-static const char *heading_of_third_write(const struct sides *sides)
+/* A screen with a third write has no room for add_cause, so its heading says who swaps the writes. */
+static void add_heading_of_race(struct buffer *out, const struct sides *sides)
+{
+    bool has_learners = shows_paxos(sides);
+    const char *heading = NULL;
+
+    if (shows_own_rule(sides)) {
+        heading = _("The writes x = 1 and x = 2 are in flight together. x = 1 is late at node3.");
+    } else if (sides->experiment != EXPERIMENT_RACE && sides->items[0].plan->agrees) {
+        heading = has_learners
+                      ? _("One process orders x = 1 and x = 2. As a test, the lab swaps them at replica 3.")
+                      : _("One publisher orders x = 1 and x = 2. As a test, the lab swaps them at node3.");
+    } else if (has_learners) {
+        heading = _("The writes x = 1 and x = 2 are in flight together. Replica 3 gets x = 2 first.");
+    }
+    if (heading != NULL) {
+        buffer_add_string(out, heading);
+    } else {
+        story_add_race(out, staged_sets, LAST_NODE);
+    }
+}
+
+static void add_heading_of_third_write(struct buffer *out, const struct sides *sides)
 {
     for (size_t i = 0; sides->experiment == EXPERIMENT_CRASH && i < sides->count; i++) {
         if ((sides->items[i].plan->abilities & HAS_SEQUENCER) != 0) {
-            return _("Then the sequencer and the leader are killed for good. A client writes y = 3.");
+            buffer_add_string(
+                out, _("Then the sequencer and the leader are killed for good. A client writes y = 3."));
+            return;
         }
     }
-    return _(stories[sides->experiment].heading);
+    story_add_heading(out, &stories[sides->experiment], staged_sets[WRITE_THIRD],
+                      subject_of(sides->experiment));
+}
+
+static void print_heading(const struct page *page, const struct sides *sides,
+                          void (*add)(struct buffer *, const struct sides *))
+{
+    struct buffer heading = {0};
+
+    add(&heading, sides);
+    page_print_sentence(page, STYLE_PLAIN, buffer_string(&heading));
+    buffer_free(&heading);
 }
 
 /* Writes "Parte 3" for parte3, and "Paxos" for paxos. Returns `room`. */
@@ -145,28 +148,17 @@ static void add_title(struct column *column, const struct side *side)
     column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), title)));
 }
 
-/* Says who chooses the order of arrival. A queue of RabbitMQ keeps the order of one publisher. */
 static void add_cause(struct column *column, const struct side *side)
 {
-    const char *lines;
+    struct buffer lines = {0};
 
-    if (has_own_rule(side)) {
-        return;
+    if (!has_own_rule(side)) {
+        story_add_cause(&lines, side->plan, &side->report.history, EXPERIMENT_RACE_KEY, LAST_NODE, '\n');
     }
-    if (part_is_paxos(side->plan)) {
-        lines = _("One leader numbers all writes.\nThe votes may arrive in any order.");
-    } else if (!side->plan->has_broker) {
-        lines = _("Each datagram travels on its own,\nso the network chooses each order.");
-    } else if (!side->plan->agrees) {
-        lines = _("Two publishers, so the broker may\norder each queue differently.");
-    } else if (side->findings[SIDE_RACE] == FINDING_AGREE) {
-        lines = _("One publisher, so all queues agree.\nIf the lab swaps two, node3 waits.");
-    } else {
-        lines = _("One publisher, so all queues agree.\nThe lab swaps two, to test the rule.");
-    }
-    for (struct text rest = text_of(lines); rest.length > 0;) {
+    for (struct text rest = buffer_text(&lines); rest.length > 0;) {
         column_add(column, STYLE_PLAIN, text_take(&rest, '\n'));
     }
+    buffer_free(&lines);
 }
 
 static void add_race(struct column *column, const struct side *side, uint32_t replica)
@@ -192,26 +184,24 @@ static void add_final_value(struct column *column, const struct side *side, uint
     column_add(column, STYLE_STRONG, text_of(STRING_OF(_("x is %.*s"), (int)text.length, text.bytes)));
 }
 
-static void add_finding(struct column *column, const struct story *story, enum side_finding finding)
+static void add_finding(struct column *column, const struct side *side, const struct story *story,
+                        enum finding finding)
 {
-    const char *failure =
-        finding == FINDING_DIFFER ? _("the replicas differ") : _("a write is not delivered");
+    enum outcome outcome = finding == FINDING_AGREE ? OUTCOME_HOLDS : OUTCOME_VIOLATED;
+    struct buffer words = {0};
 
-    if (finding == story->failing) {
-        failure = _(story->failure);
-    }
     if (finding == FINDING_UNKNOWN) {
-        column_add(column, STYLE_DOUBT, text_of(_("? no result")));
-    } else if (finding == FINDING_AGREE) {
-        column_add(column, STYLE_GOOD, text_of(STRING_OF("✓ %s", _(story->success))));
-    } else {
-        column_add(column, STYLE_BAD, text_of(STRING_OF("✗ %s", failure)));
+        outcome = OUTCOME_UNKNOWN;
     }
+    buffer_add_string(&words, outcome_marks[outcome].sign);
+    story_add_finding(&words, story, finding, subject_of(side->run.experiment));
+    column_add(column, outcome_marks[outcome].style, buffer_text(&words));
+    buffer_free(&words);
 }
 
 static void add_finding_of_race(struct column *column, const struct side *side)
 {
-    add_finding(column, &stories[EXPERIMENT_RACE], side->findings[SIDE_RACE]);
+    add_finding(column, side, &stories[EXPERIMENT_RACE], side->findings[SIDE_RACE]);
 }
 
 static void add_finding_of_third_write(struct column *column, const struct side *side)
@@ -219,9 +209,9 @@ static void add_finding_of_third_write(struct column *column, const struct side 
     struct story story = stories[side->run.experiment];
 
     if (has_own_rule(side) && side->run.experiment == EXPERIMENT_LOSS) {
-        story.success = N_("node3 gets the write");
+        story.success = N_("%s gets the write");
     }
-    add_finding(column, &story, side->findings[SIDE_THIRD_WRITE]);
+    add_finding(column, side, &story, side->findings[SIDE_THIRD_WRITE]);
 }
 
 /* ---- the cost ---- */
@@ -542,7 +532,7 @@ static void print_next_command(const struct page *page, const struct part_plan *
     if (part_is_paxos(stronger)) {
         fprintf(page->out, "%s demo %s\n", lab, partition_pair);
     } else if (!part_is_chat(stronger)) {
-        fprintf(page->out, "%s demo %s %s\n", lab, stronger->name, stronger[1].name);
+        fprintf(page->out, "%s demo %s %s\n", lab, stronger->name, stronger->next);
     } else if (!run_needs_majority(&run)) {
         fprintf(page->out, "QUORUM=majority %s demo %s\n", lab, partition_pair);
     } else {
@@ -573,7 +563,7 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
 
 static void print_race(const struct page *page, const struct sides *sides)
 {
-    page_print_sentence(page, STYLE_PLAIN, heading_of_race(sides));
+    print_heading(page, sides, add_heading_of_race);
     print_for_parts(page, sides, add_title);
     if (sides->experiment == EXPERIMENT_RACE) {
         print_for_parts(page, sides, add_cause);
@@ -584,7 +574,7 @@ static void print_race(const struct page *page, const struct sides *sides)
 
     if (sides->experiment != EXPERIMENT_RACE) {
         fputc('\n', page->out);
-        page_print_sentence(page, STYLE_PLAIN, heading_of_third_write(sides));
+        print_heading(page, sides, add_heading_of_third_write);
         print_for_replicas(page, sides, add_third_write);
         print_for_parts(page, sides, add_finding_of_third_write);
     }

@@ -54,6 +54,7 @@ struct part_queue {
 struct part_plan {
     const char *name;
     const char *folder;       /* of its order.c; NULL if it has none */
+    const char *next;         /* the part that a student runs after it, or NULL */
     const char *title;        /* in the demo; NULL if the demo leaves the part out */
     const char *heading;      /* the title in one word */
     const char *route;        /* of a write, with an arrow for each link; a part with a title has one */

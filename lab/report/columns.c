@@ -7,6 +7,10 @@
 
 /* ---- layout ---- */
 
+const struct outcome_mark outcome_marks[] = {[OUTCOME_HOLDS] = {"✓ ", STYLE_GOOD},
+                                             [OUTCOME_VIOLATED] = {"✗ ", STYLE_BAD},
+                                             [OUTCOME_UNKNOWN] = {"? ", STYLE_DOUBT}};
+
 void column_add(struct column *column, enum style style, struct text text)
 {
     if (column->count == COLUMN_ROWS_MAX) {

@@ -26,6 +26,12 @@ void column_fit(struct column *column, size_t least, size_t most);
 /* Prints as many lines as the longest column has cells. */
 void columns_print(const struct page *page, const struct column *columns, size_t count);
 
+/* The sign of a finding, with a space after it, and its style; by enum outcome. */
+extern const struct outcome_mark {
+    const char *sign;
+    enum style style;
+} outcome_marks[];
+
 /* ---- what a replica did ---- */
 
 /* A step is an event that explains a replica's state: it delivers, holds back or discards a command, the

@@ -188,17 +188,40 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         assert "judged as slow: sequencer." in lab("compare", **folder.settings)[1]
 
 
-def long_a_node_that_gets_no_processor_breaks_no_promise():
+def test_the_demo_names_a_paused_member():
     with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
-        store.start("sequencer", "sequencer")
+        sequencer = store.start("sequencer", "sequencer")
         nodes, targets = start_nodes(store)
-        nodes[2].process.send_signal(signal.SIGSTOP)
+        folder.list_members()
+        for name, member in ("node3", nodes[2]), ("sequencer", sequencer):
+            member.process.send_signal(signal.SIGSTOP)
+            try:
+                screen = folder.race("parte3", NODES, targets, is_served=False)
+            finally:
+                member.process.send_signal(signal.SIGCONT)
+            assert screen.status == 2 and f"no answer from {name}." in screen.words, screen
+            assert "unpause" in screen.text and "✗" not in screen.text and not folder.events("send"), screen
+
+
+def long_the_demo_names_a_paused_learner():
+    with Folder() as folder, Cluster(learners=2, **folder.settings) as cluster:
+        cluster.start().leader()
+        folder.list_members()
+        proposers = cluster.environment()["PROPOSERS"]
+        cluster.learners[1].process.send_signal(signal.SIGSTOP)
         try:
-            screen = folder.race("parte3", NODES, targets[:2], is_served=False)
+            screen = folder.race("paxos", ["learner-1", "learner-2"], is_served=False, PROPOSERS=proposers)
         finally:
-            nodes[2].process.send_signal(signal.SIGCONT)
-        assert screen.status == 2 and "✗" not in screen.text and "down or slow" in screen.words, screen
-        assert screen.fits() and "differ" not in screen.text, screen
+            cluster.learners[1].process.send_signal(signal.SIGCONT)
+        assert screen.status == 2 and "no answer from learner-2." in screen.words, screen
+
+
+def test_the_demo_says_that_a_chat_with_passwords_refuses_its_login():
+    with Folder() as folder, Chat(ACCOUNTS="passwords", JWT_SECRET="s" * 32, **folder.settings) as chat:
+        screen = folder.race("parte5", SERVERS, is_served=False, **chat.addresses())
+        assert screen.status == 2 and "ACCOUNTS=passwords docker compose run" in screen.words, screen
+        screen = folder.race("parte5", SERVERS, ACCOUNTS="passwords", **chat.addresses())
+        assert screen.shows_lesson("parte5"), screen
 
 
 # No sanitizer: the copy is built without sanitizers.

@@ -4,11 +4,11 @@ import re
 
 # What only this part's demo shows.
 POINTS = {
-    "parte1": r"lost k2 = C ✗ node3 misses the write",
+    "parte1": r"lost k2 = C ✗ node3 never gets the write",
     "parte2": r"lost k2 = C deliver k2 = C ✓ the packet is sent again",
-    "parte3": r"One publisher.* the lab swaps the two at node3.* hold #\d+ k1 = B",
+    "parte3": r"One publisher.* the lab swaps two, node3 waits.* hold #\d+ k1 = B",
     "parte4": r"✗ follower2 refuses",
-    "paxos": r"isolates the leader, (proposer-\d).* k2 = C ✓ a majority elects (?!\1)",
+    "paxos": r"isolates the leader, (proposer-\d), until a majority elects (?!\1).* k2 = C ✓ a new leader",
     "parte5": r"server\d \(primary\).*( store post [AB]){6} ✓ .* compose kill server\d",
 }
 

@@ -1,45 +1,36 @@
-#include "lab/compose/tally.h"
+#include "lab/race/tally.h"
 
 #include "common/memory.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #define NO_WRITE RACE_WRITES
 
-const char *race_key(enum race_write write)
+void tally_add_replica(struct tally *tally, const char *name)
 {
-    return write == WRITE_THIRD ? "k2" : "k1";
-}
-
-const char *race_value(enum race_write write)
-{
-    static const char *const values[RACE_WRITES] = {"A", "B", "C"};
-
-    assert(write < RACE_WRITES);
-    return values[write];
+    *memory_add(tally->replicas, tally->replica_count, tally->replica_capacity) =
+        (struct tally_replica){name};
 }
 
 /* ---- reading the log ---- */
 
 /* Returns the write that the line mentions, or NO_WRITE. */
-static unsigned find_write(const struct group_log *log)
+static unsigned find_write(const struct tally *tally, const struct json_object *line)
 {
-    struct text key = group_log_text(log, "key");
-    struct text value = group_log_text(log, "value");
+    struct text key = json_object_text(line, "key");
+    struct text value = json_object_text(line, "value");
 
     for (unsigned write = 0; write < RACE_WRITES; write++) {
-        bool has_key = text_is(key, race_key(write)) || text_is(key, RACE_CHANNEL);
-        if (has_key && text_is(value, race_value(write))) {
+        if (text_is(key, tally->sets[write].key) && text_is(value, tally->sets[write].value)) {
             return write;
         }
     }
     return NO_WRITE;
 }
 
-static struct tally_replica *find_replica(struct tally *tally, const struct group_log *log)
+static struct tally_replica *find_replica(struct tally *tally, const struct json_object *line)
 {
-    struct text node = group_log_text(log, "node");
+    struct text node = json_object_text(line, "node");
 
     if (tally->is_shared) {
         return text_skip(&node, "server") ? &tally->replicas[0] : NULL;
@@ -83,35 +74,31 @@ static void install(const struct tally *tally, struct tally_replica *replica, in
     }
 }
 
-bool tally_add(struct tally *tally, const struct group_log *log)
+void tally_add(struct tally *tally, const struct json_object *line)
 {
-    struct tally_replica *replica = find_replica(tally, log);
-    struct text event = group_log_text(log, "event");
-    unsigned write = find_write(log);
+    struct tally_replica *replica = find_replica(tally, line);
+    struct text event = json_object_text(line, "event");
+    unsigned write = find_write(tally, line);
     int64_t seq;
 
-    if (write != NO_WRITE && json_object_int(&log->event, "seq", 1, INT64_MAX, &seq)) {
+    if (write != NO_WRITE && json_object_int(line, "seq", 1, INT64_MAX, &seq)) {
         tally->seq[write] = seq;
     }
-    if (text_is(event, "complete") && text_is(group_log_text(log, "key"), race_key(WRITE_FIRST))) {
+    if (text_is(event, "complete") && text_is(json_object_text(line, "key"), tally->sets[WRITE_FIRST].key)) {
         tally->answers++;
     }
     if (replica == NULL) {
-        return false;
+        return;
     }
-    size_t before = replica->count;
+    replica->steps += text_is_one_of(event, "receive hold deliver");
     if (text_is(event, "deliver") && write != NO_WRITE && tally->is_sent[write]) {
         apply(replica, write);
-    } else if (text_is(event, "recover") &&
-               json_object_int(&log->event, "installed_seq", 1, INT64_MAX, &seq)) {
+    } else if (text_is(event, "recover") && json_object_int(line, "installed_seq", 1, INT64_MAX, &seq)) {
         install(tally, replica, seq);
-    } else if (text_is(group_log_text(log, "fault"), "settings")) {
-        replica->knows_network = true;
     } else if (write != NO_WRITE) {
-        replica->has_lost[write] |= text_is(group_log_text(log, "fault"), "loss");
-        replica->has_held_back |= text_is(event, "hold");
+        replica->has_lost[write] |= text_is(json_object_text(line, "fault"), "loss");
+        replica->has_discarded[write] |= text_is(event, "discard");
     }
-    return replica->count > before;
 }
 
 /* ---- results ---- */
@@ -136,11 +123,24 @@ bool tally_has_arrived(const struct tally *tally, enum race_write write)
     return is_everywhere;
 }
 
-const char *tally_winner(const struct tally_replica *replica)
+bool tally_is_final(const struct tally *tally)
+{
+    for (size_t i = 0; i < tally->replica_count; i++) {
+        const struct tally_replica *replica = &tally->replicas[i];
+        for (unsigned write = 0; write < RACE_WRITES; write++) {
+            if (tally->is_sent[write] && !replica->has_applied[write] && !replica->has_discarded[write]) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+const char *tally_winner(const struct tally *tally, const struct tally_replica *replica)
 {
     for (size_t i = replica->count; i > 0; i--) {
         if (replica->order[i - 1] != WRITE_THIRD) {
-            return race_value(replica->order[i - 1]);
+            return tally->sets[replica->order[i - 1]].value;
         }
     }
     return NULL;
@@ -151,7 +151,7 @@ bool tally_has_diverged(const struct tally *tally)
     bool differ = false;
 
     for (size_t i = 1; i < tally->replica_count; i++) {
-        differ |= tally_winner(&tally->replicas[i]) != tally_winner(&tally->replicas[0]);
+        differ |= tally_winner(tally, &tally->replicas[i]) != tally_winner(tally, &tally->replicas[0]);
     }
     return differ && tally_has_arrived(tally, WRITE_FIRST) && tally_has_arrived(tally, WRITE_SECOND);
 }
@@ -161,4 +161,5 @@ void tally_free(struct tally *tally)
     for (size_t i = 0; i < tally->replica_count; i++) {
         free(tally->replicas[i].order);
     }
+    free(tally->replicas);
 }

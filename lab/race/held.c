@@ -1,4 +1,4 @@
-#include "lab/run/held.h"
+#include "lab/race/held.h"
 
 #include "common/config.h"
 #include "common/json/document.h"
@@ -126,22 +126,15 @@ void held_list_release_others(struct held_list *list, const char *receiver, cons
 
 /* ---- following the logs ---- */
 
-static struct text field_of(const struct json_object *line, const char *name)
-{
-    const struct json_member *field = json_object_get(line, name);
-
-    return field != NULL ? field->text : text_of("");
-}
-
 static void read_command(struct held_item *item, const struct json_object *line)
 {
-    struct text forwarder = field_of(line, "forwarder_id");
+    struct text forwarder = json_object_text(line, "forwarder_id");
 
     text_copy(item->sender, sizeof item->sender,
-              forwarder.length > 0 ? forwarder : field_of(line, "sender_id"));
-    text_copy(item->receiver, sizeof item->receiver, field_of(line, "node"));
-    text_copy(item->key, sizeof item->key, field_of(line, "key"));
-    text_copy(item->value, sizeof item->value, field_of(line, "value"));
+              forwarder.length > 0 ? forwarder : json_object_text(line, "sender_id"));
+    text_copy(item->receiver, sizeof item->receiver, json_object_text(line, "node"));
+    text_copy(item->key, sizeof item->key, json_object_text(line, "key"));
+    text_copy(item->value, sizeof item->value, json_object_text(line, "value"));
 }
 
 static struct text string_of(const cJSON *object, const char *name)
@@ -154,13 +147,13 @@ static struct text string_of(const cJSON *object, const char *name)
 /* Reads the first command in an acceptor's message to a learner (paxos/wire/message_json.h). */
 static void read_vote(struct held_item *item, const struct json_object *line)
 {
-    struct text json = field_of(line, "body");
+    struct text json = json_object_text(line, "body");
     cJSON *body = cJSON_ParseWithLength(json.bytes, json.length);
     const cJSON *proposal = cJSON_GetArrayItem(cJSON_GetObjectItem(body, "accepted"), 0);
     const cJSON *command = cJSON_GetArrayItem(cJSON_GetObjectItem(proposal, "value"), 0);
 
-    text_copy(item->sender, sizeof item->sender, field_of(line, "node"));
-    text_copy(item->receiver, sizeof item->receiver, field_of(line, "peer"));
+    text_copy(item->sender, sizeof item->sender, json_object_text(line, "node"));
+    text_copy(item->receiver, sizeof item->receiver, json_object_text(line, "peer"));
     text_copy(item->key, sizeof item->key, string_of(command, "key"));
     text_copy(item->value, sizeof item->value, string_of(command, "value"));
     cJSON_Delete(body);
@@ -171,8 +164,8 @@ static void add_item(struct held_list *list, const struct json_object *line, int
     struct held_item *item = memory_add(list->items, list->count, list->capacity);
 
     *item = (struct held_item){.number = number};
-    text_copy(item->member, sizeof item->member, field_of(line, "node"));
-    if (text_is(field_of(line, "kind"), "learn")) {
+    text_copy(item->member, sizeof item->member, json_object_text(line, "node"));
+    if (text_is(json_object_text(line, "kind"), "learn")) {
         read_vote(item, line);
     } else {
         read_command(item, line);
@@ -196,7 +189,7 @@ static void remove_item(struct held_list *list, struct text member, int64_t numb
 
 void held_list_read(struct held_list *list, const struct json_object *line)
 {
-    struct text fault = field_of(line, "fault");
+    struct text fault = json_object_text(line, "fault");
     int64_t number;
 
     if (!json_object_int(line, "number", 1, INT64_MAX, &number)) {
@@ -205,7 +198,7 @@ void held_list_read(struct held_list *list, const struct json_object *line)
     if (text_is(fault, "hold")) {
         add_item(list, line, number);
     } else if (text_is(fault, "release")) {
-        remove_item(list, field_of(line, "node"), number);
+        remove_item(list, json_object_text(line, "node"), number);
     }
 }
 
