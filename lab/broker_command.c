@@ -9,6 +9,7 @@
  *     folder        names the folder with rabbitmqctl       folder PATH
  *     anything else                                         error SENTENCE */
 #include "common/base/words.h"
+#include "common/system/terminal.h"
 #include "lab/options/options.h"
 #include "lab/run/run_host.h"
 
@@ -23,7 +24,6 @@
 
 struct broker_session {
     struct run_host host;
-    bool has_input;
     char line[LINE_SIZE]; /* the part of the current line that has arrived */
     size_t line_length;
 };
@@ -111,9 +111,8 @@ static void end_line(struct broker_session *session)
 static bool is_input_usable(void)
 {
     bool is_pipe = uv_guess_handle(STDIN_FILENO) == UV_NAMED_PIPE;
-    bool is_foreground_terminal = tcgetpgrp(STDIN_FILENO) == getpgrp();
 
-    return is_pipe || is_foreground_terminal;
+    return is_pipe || (isatty(STDIN_FILENO) && terminal_is_ours());
 }
 
 /* Executes the lines that have arrived, without waiting for more. */
@@ -122,7 +121,7 @@ static void read_commands(struct broker_session *session)
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
     char bytes[4096];
 
-    if (!session->has_input || poll(&input, 1, 0) <= 0) {
+    if (!is_input_usable() || poll(&input, 1, 0) <= 0) {
         return;
     }
     ssize_t length = read(STDIN_FILENO, bytes, sizeof bytes);
@@ -205,7 +204,7 @@ int broker_command(const struct lab_options *options, struct error *error)
                                     .directory = options->run.directory,
                                     .host = options->host,
                                     .port = options->port};
-    struct broker_session session = {.has_input = is_input_usable()};
+    struct broker_session session = {0};
     struct run_host *host = &session.host;
 
     if (options->stop) {

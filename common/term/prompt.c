@@ -5,6 +5,7 @@
 #include "common/config.h"
 #include "common/memory.h"
 #include "common/system/path.h"
+#include "common/system/terminal.h"
 #include "common/term/line_fifo.h"
 
 #include <errno.h>
@@ -21,6 +22,8 @@
 #include <wchar.h>
 
 #define LINE_BYTES_MAX (1024 * 1024) /* a longer line is refused and skipped */
+#define PLAIN_LINE_MAX 4094          /* the same without libedit: the kernel cuts a line at 4095 bytes */
+#define WATCH_MS       100           /* how often the prompt checks for `fg`, and for a closed output */
 #define SECRET_MAX     4095          /* bytes; the rest of a secret is ignored */
 #define LINES_A_TURN   32            /* a script then yields, so that it cannot starve the network */
 #define KEY_PAUSE_MS   50            /* longest pause between the bytes of one key */
@@ -30,6 +33,7 @@
 #define BACKSPACE      '\x08'
 #define DELETE         '\x7f'
 #define TAB_COLUMNS    8
+#define ERASE_BELOW    "\x1b[J"
 
 /* The editor shows bytes that are not UTF-8 as this character. */
 #define REPLACEMENT      L'\xFFFD'
@@ -46,10 +50,16 @@ static struct {
     FILE *answers;
 } fifo;
 
+/* A terminal. If it also shows the answers, libedit edits the line. If the answers go to a pipe or a file, the
+ * lines are *plain*: the kernel edits them, as it does for any filter, and no prompt is shown. */
 static struct {
     uv_signal_t resized, continued;
-    EditLine *editor;
+    uv_timer_t watch;
+    bool is_taken;    /* this process is in the foreground, and has set the terminal's modes */
+    bool has_ended;   /* on_end was called */
+    EditLine *editor; /* NULL for plain lines, and until the process first comes to the foreground */
     History *history;
+    struct buffer plain_line;
     char prompt[80];
     bool has_invalid_bytes; /* a REPLACEMENT in the current line may stand for them */
     bool has_next_byte;     /* `next_byte` was read, but belongs to the next character */
@@ -88,10 +98,10 @@ static void pass_line(struct text line)
     owner->on_line(owner, typed_without_mark(line));
 }
 
-static void refuse_long_line(void)
+static void refuse_long_line(int limit)
 {
     struct error error;
-    error_set(&error, ERROR_TOO_LONG, "the line is longer than %d bytes", LINE_BYTES_MAX);
+    error_set(&error, ERROR_TOO_LONG, "the line is longer than %d bytes", limit);
     owner->on_refused(owner, &error);
 }
 
@@ -182,25 +192,42 @@ static bool has_margin(void)
     return getpid() == 1 || owner->log->options.group != NULL;
 }
 
+static bool has_terminal(void)
+{
+    return terminal.is_taken && terminal_is_ours();
+}
+
+static bool shows_prompt(void)
+{
+    return terminal.editor != NULL && has_terminal();
+}
+
 static void hide_prompt(void)
 {
+    if (!shows_prompt()) {
+        return;
+    }
     const LineInfo *line = el_line(terminal.editor);
     size_t column = terminal.reads_secret ? 0 : cursor_column();
     size_t rows = column / screen_columns();
 
-    if (rows > 0) {
-        printf("\x1b[%zuA\r", rows);
+    if (!terminal_has_escapes(STDOUT_FILENO)) {
+        printf("\r%*s\r", (int)screen_columns() - 1, "");
+    } else if (rows > 0) {
+        printf("\x1b[%zuA\r" ERASE_BELOW, rows);
     } else if (has_margin() && column > 0 && line->cursor == line->buffer) {
-        printf("\x1b[%zuD", column);
+        printf("\x1b[%zuD" ERASE_BELOW, column);
     } else {
-        putchar('\r');
+        printf("\r" ERASE_BELOW);
     }
-    fputs("\x1b[J", stdout);
     fflush(stdout);
 }
 
 static void show_prompt(void)
 {
+    if (!shows_prompt()) {
+        return;
+    }
     if (terminal.reads_secret) {
         fputs(terminal.question, stdout);
         fflush(stdout);
@@ -209,17 +236,16 @@ static void show_prompt(void)
     }
 }
 
-/* Handles SIGWINCH (docker attach also sends it) and SIGCONT. */
-static void on_redraw(uv_signal_t *handle, int number)
+/* `docker attach` also sends SIGWINCH. */
+static void on_resized(uv_signal_t *handle, int number)
 {
     (void)handle;
-    el_resize(terminal.editor);
-    hide_prompt();
-    if (number == SIGCONT) { /* the shell has changed the settings meanwhile */
-        el_set(terminal.editor, EL_PREP_TERM, 0);
-        el_set(terminal.editor, EL_PREP_TERM, 1);
+    (void)number;
+    if (shows_prompt()) {
+        el_resize(terminal.editor);
+        hide_prompt();
+        show_prompt();
     }
-    show_prompt();
 }
 
 /* ---- lines ---- */
@@ -250,7 +276,7 @@ static void finish_line(const char *typed, int length)
     el_set(terminal.editor, EL_UNBUFFERED, 0);
     el_set(terminal.editor, EL_UNBUFFERED, 1);
     if (strlen(line) > LINE_BYTES_MAX) {
-        refuse_long_line();
+        refuse_long_line(LINE_BYTES_MAX);
     } else {
         pass_line(text_of(line));
     }
@@ -259,7 +285,36 @@ static void finish_line(const char *typed, int length)
 
 /* ---- secrets ---- */
 
-static void hold_terminal(bool held);
+static void update_polling(void);
+
+/* With plain lines, standard output does not lead to the user. */
+static void write_to_terminal(const char *text)
+{
+    int screen = terminal.editor != NULL ? dup(STDOUT_FILENO) : open("/dev/tty", O_WRONLY | O_CLOEXEC);
+
+    if (screen >= 0) {
+        dprintf(screen, "%s", text);
+        close(screen);
+    }
+}
+
+/* Shows the question, and hides the answer. Under libedit, the kernel's echo is off anyway. */
+static void begin_secret(void)
+{
+    if (terminal.editor == NULL) {
+        terminal_save_modes();
+        terminal_set_echo(false);
+    }
+    write_to_terminal(terminal.question);
+}
+
+static void end_secret(void)
+{
+    if (terminal.editor == NULL && terminal.reads_secret && has_terminal()) {
+        terminal_set_echo(true);
+    }
+    terminal.reads_secret = false;
+}
 
 static void forget_secret(void)
 {
@@ -272,12 +327,12 @@ static void ask_again(enum secret_round round, const char *question)
     terminal.round = round;
     snprintf(terminal.question, sizeof terminal.question, "%s", question);
     forget_secret();
-    show_prompt();
+    write_to_terminal(question);
 }
 
 static void finish_secret(void)
 {
-    fputs("\n", stdout);
+    write_to_terminal("\n");
     if (terminal.round == SECRET_FIRST && terminal.secret_length > 0) {
         memcpy(terminal.first_secret, terminal.secret, sizeof terminal.secret);
         ask_again(SECRET_SECOND, _("the same password again: "));
@@ -289,8 +344,8 @@ static void finish_secret(void)
         ask_again(SECRET_FIRST, _("the passwords differ; password: "));
         return;
     }
-    terminal.reads_secret = false;
-    hold_terminal(owner->held);
+    end_secret();
+    update_polling();
     show_prompt();
     owner->on_secret(owner, text_of(terminal.secret));
     forget_secret();
@@ -353,32 +408,77 @@ static bool read_key(void)
     return !terminal.hung_up && !is_ctrl_d;
 }
 
+/* The kernel passes a plain line on after Enter. Returns false at the end of input. */
+static bool read_plain_byte(void)
+{
+    char byte;
+
+    if (!read_byte(&byte)) {
+        return !terminal.hung_up;
+    }
+    if (byte != '\n') {
+        buffer_add_char(&terminal.plain_line, byte);
+        return true;
+    }
+    struct buffer line = terminal.plain_line; /* the owner may close the prompt meanwhile */
+    terminal.plain_line = (struct buffer){0};
+    if (line.length > PLAIN_LINE_MAX) {
+        refuse_long_line(PLAIN_LINE_MAX);
+    } else {
+        pass_line(buffer_text(&line));
+    }
+    buffer_free(&line);
+    return true;
+}
+
+static void end_typing(void)
+{
+    terminal.has_ended = true;
+    update_polling();
+    end_input();
+}
+
+static bool read_typed(void)
+{
+    if (terminal.reads_secret) {
+        return read_secret();
+    }
+    return terminal.editor != NULL ? read_key() : read_plain_byte();
+}
+
 static void on_readable(uv_poll_t *handle, int status, int events)
 {
+    (void)handle;
     (void)events;
-    bool has_more = false;
-    if (status >= 0) {
-        has_more = terminal.reads_secret ? read_secret() : read_key();
+    if (!terminal_is_ours()) { /* the keys are for the shell */
+        terminal.is_taken = false;
+        update_polling();
+        return;
     }
+    bool has_more = status >= 0 && read_typed();
     while (has_more && terminal.has_next_byte) { /* no event will announce that byte */
         has_more = read_key();
     }
     if (!has_more) {
-        uv_poll_stop(handle);
-        end_input();
+        end_typing();
     }
 }
 
-static void hold_terminal(bool held)
+static void update_polling(void)
 {
-    if (held) {
+    bool wants_keys = terminal.is_taken && !terminal.has_ended && (!owner->held || terminal.reads_secret);
+
+    if (owner->closed) {
+        return;
+    }
+    if (!wants_keys) {
         uv_poll_stop(&readable);
     } else if (!uv_is_active((uv_handle_t *)&readable)) {
         uv_poll_start(&readable, UV_READABLE, on_readable);
     }
 }
 
-/* ---- opening and closing ---- */
+/* ---- the editor ---- */
 
 static char *get_prompt(EditLine *editor)
 {
@@ -395,18 +495,16 @@ static void use_utf8(void)
     }
 }
 
-static int open_terminal(uv_loop_t *loop, const char *name, struct error *error)
+/* Shows the first prompt. If libedit cannot start, the lines are plain. */
+static void open_editor(void)
 {
     HistEvent event;
 
-    /* uv_poll_init has set O_NONBLOCK. The log's output shares that flag, and would lose lines in a burst. */
-    (void)fcntl(STDIN_FILENO, F_SETFL, fcntl(STDIN_FILENO, F_GETFL) & ~O_NONBLOCK);
-    use_utf8();
-    snprintf(terminal.prompt, sizeof terminal.prompt, "%s> ", name);
-    terminal.editor = el_init("ordem", stdin, stdout, stderr);
+    terminal_save_modes();
     terminal.history = history_init();
-    if (terminal.editor == NULL || terminal.history == NULL) {
-        return error_set(error, ERROR_PROCESS, "line editing cannot be set up");
+    terminal.editor = terminal.history != NULL ? el_init("ordem", stdin, stdout, stderr) : NULL;
+    if (terminal.editor == NULL) {
+        return;
     }
     history(terminal.history, &event, H_SETSIZE, HISTORY_LINES);
     history(terminal.history, &event, H_SETUNIQUE, 1);
@@ -416,14 +514,90 @@ static int open_terminal(uv_loop_t *loop, const char *name, struct error *error)
     el_set(terminal.editor, EL_HIST, history, terminal.history);
     el_set(terminal.editor, EL_GETCFN, read_character);
     el_set(terminal.editor, EL_UNBUFFERED, 1);
-    uv_poll_start(&readable, UV_READABLE, on_readable);
+}
+
+/* The shell has changed the terminal's modes meanwhile, and the user perhaps its size. */
+static void resume_editor(void)
+{
+    el_resize(terminal.editor);
+    hide_prompt();
+    el_set(terminal.editor, EL_PREP_TERM, 0);
+    terminal_save_modes();
+    el_set(terminal.editor, EL_PREP_TERM, 1);
+    show_prompt();
+}
+
+/* Restores the terminal's modes, which a background job must not do. */
+static void close_editor(void)
+{
+    el_set(terminal.editor, EL_UNBUFFERED, 0);
+    el_end(terminal.editor);
+    history_end(terminal.history);
+    terminal.editor = NULL;
+}
+
+/* ---- sharing the terminal with the shell ---- */
+
+/* Takes the terminal in the foreground, and leaves it to the shell in the background. */
+static void follow_shell(void)
+{
+    bool was_taken = terminal.is_taken;
+
+    terminal.is_taken = terminal_is_ours();
+    update_polling();
+    if (was_taken || !terminal.is_taken) {
+        return;
+    }
+    if (terminal.editor != NULL) {
+        resume_editor();
+    } else if (isatty(STDOUT_FILENO)) {
+        open_editor();
+    } else if (terminal.reads_secret) {
+        begin_secret();
+    }
+}
+
+static void on_continued(uv_signal_t *handle, int number)
+{
+    (void)handle;
+    (void)number;
+    terminal.is_taken = false;
+    follow_shell();
+}
+
+/* True for a pipe whose reader has exited, as `head` does. */
+static bool is_output_closed(void)
+{
+    struct pollfd output = {.fd = STDOUT_FILENO};
+
+    return poll(&output, 1, 0) == 1 && (output.revents & POLLERR) && !isatty(STDOUT_FILENO);
+}
+
+static void on_watch(uv_timer_t *timer)
+{
+    (void)timer;
+    follow_shell();
+    if (!terminal.has_ended && is_output_closed()) {
+        fprintf(stderr, _("%s stops, because its output was closed.\n"), program_invocation_short_name);
+        end_typing();
+    }
+}
+
+static void open_terminal(uv_loop_t *loop, const char *name)
+{
+    /* uv_poll_init has set O_NONBLOCK. The log's output shares that flag, and would lose lines in a burst. */
+    (void)fcntl(STDIN_FILENO, F_SETFL, fcntl(STDIN_FILENO, F_GETFL) & ~O_NONBLOCK);
+    use_utf8();
+    snprintf(terminal.prompt, sizeof terminal.prompt, "%s> ", name);
     uv_signal_init(loop, &terminal.resized);
-    uv_signal_start(&terminal.resized, on_redraw, SIGWINCH);
+    uv_signal_start(&terminal.resized, on_resized, SIGWINCH);
     uv_signal_init(loop, &terminal.continued);
-    uv_signal_start(&terminal.continued, on_redraw, SIGCONT);
+    uv_signal_start(&terminal.continued, on_continued, SIGCONT);
+    uv_timer_init(loop, &terminal.watch);
+    uv_timer_start(&terminal.watch, on_watch, WATCH_MS, WATCH_MS);
     owner->log->hide_prompt = hide_prompt;
     owner->log->show_prompt = show_prompt;
-    return 0;
+    follow_shell();
 }
 
 static void close_terminal(void)
@@ -431,13 +605,16 @@ static void close_terminal(void)
     log_flush(owner->log);
     owner->log->hide_prompt = owner->log->show_prompt = NULL;
     hide_prompt();
+    end_secret();
     forget_secret();
     explicit_bzero(terminal.first_secret, sizeof terminal.first_secret);
-    el_set(terminal.editor, EL_UNBUFFERED, 0);
-    el_end(terminal.editor);
-    history_end(terminal.history);
+    if (terminal.editor != NULL && terminal_is_ours()) {
+        close_editor();
+    }
+    buffer_free(&terminal.plain_line);
     uv_close((uv_handle_t *)&terminal.resized, NULL);
     uv_close((uv_handle_t *)&terminal.continued, NULL);
+    uv_close((uv_handle_t *)&terminal.watch, NULL);
 }
 
 /* ---- a pipe or a file ---- */
@@ -464,7 +641,7 @@ static void take_piece(void)
 
     if (!script.skipping && script.line.length + piece.length > LINE_BYTES_MAX) {
         script.skipping = true;
-        refuse_long_line();
+        refuse_long_line(LINE_BYTES_MAX);
     }
     if (!script.skipping) {
         buffer_add_text(&script.line, piece);
@@ -626,9 +803,8 @@ int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const c
         return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "standard input cannot be read");
     }
     if (prompt->source == PROMPT_TERMINAL) {
-        return open_terminal(loop, name, error);
-    }
-    if (prompt->source != PROMPT_NONE) {
+        open_terminal(loop, name);
+    } else if (prompt->source != PROMPT_NONE) {
         uv_idle_init(loop, &script.turn);
         read_on();
     }
@@ -689,8 +865,10 @@ void prompt_ask_secret(struct prompt *prompt, const char *question)
         forget_secret();
         terminal.reads_secret = true;
         terminal.round = SECRET_ONLY;
-        show_prompt();
-        hold_terminal(false);
+        if (has_terminal()) {
+            begin_secret();
+        }
+        update_polling();
     }
 }
 
@@ -704,7 +882,7 @@ void prompt_hold(struct prompt *prompt, bool held)
 {
     prompt->held = held;
     if (is_on_terminal(prompt)) {
-        hold_terminal(held && !terminal.reads_secret);
+        update_polling();
     } else if (prompt->source == PROMPT_PIPE || prompt->source == PROMPT_FILE) {
         read_on(); /* a block that arrives while held waits in `rest` */
     }
@@ -712,7 +890,7 @@ void prompt_hold(struct prompt *prompt, bool held)
 
 bool prompt_has_typed_ahead(const struct prompt *prompt)
 {
-    return is_on_terminal(prompt) && is_readable(0);
+    return is_on_terminal(prompt) && has_terminal() && is_readable(0);
 }
 
 void prompt_close(struct prompt *prompt)

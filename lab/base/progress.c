@@ -1,6 +1,7 @@
 #include "lab/base/progress.h"
 
 #include "common/base/text.h"
+#include "common/system/terminal.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -12,7 +13,7 @@ void progress_draw(const char *what, unsigned done, unsigned total)
 {
     unsigned filled = total > 0 ? (unsigned)((unsigned long)done * CELLS / total) : 0;
 
-    if (!isatty(STDERR_FILENO)) {
+    if (!terminal_has_escapes(STDERR_FILENO)) {
         return;
     }
     size_t width = text_width(text_of(what));
@@ -25,7 +26,7 @@ void progress_draw(const char *what, unsigned done, unsigned total)
 
 void progress_clear(void)
 {
-    if (isatty(STDERR_FILENO)) {
+    if (terminal_has_escapes(STDERR_FILENO)) {
         fputs("\r\x1b[K", stderr);
     }
 }

@@ -117,17 +117,19 @@ static int open_session(struct node_prompt *session, struct error *error)
 
 static int run_session(struct node_prompt *session, struct error *error)
 {
-    if (isatty(STDOUT_FILENO)) {
+    if (isatty(STDOUT_FILENO) || isatty(STDIN_FILENO)) {
         printf(_("HELP lists the commands. EXIT or Ctrl-C leaves; %s keeps running.\n"), session->node);
-    } else {
-        setenv("NO_COLOR", "1", 1);
+        fflush(stdout);
     }
     run_host_open(&session->host, session->folder);
     session->prompt = (struct prompt){.on_line = on_line, .on_refused = on_refused, .on_end = on_end};
     int code = prompt_open(&session->prompt, &session->host.loop, &session->log, session->node, error);
     if (code == 0) {
-        bool has_input = session->prompt.source != PROMPT_NONE;
-        session->leave_ms = has_input ? UINT64_MAX : 0;
+        session->leave_ms = UINT64_MAX;
+        if (session->prompt.source == PROMPT_NONE) {
+            fprintf(stderr, "lab: %s\n", _("standard input holds no commands (docker exec needs -i for that)"));
+            session->leave_ms = 0;
+        }
         while (run_host_turn(&session->host, TURN_MS) && session->host.time_ms < session->leave_ms) {
             show_output(session);
         }

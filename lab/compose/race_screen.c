@@ -1,7 +1,7 @@
 #include "lab/compose/race_screen.h"
 
 #include "common/base/words.h"
-#include "common/config.h"
+#include "common/system/terminal.h"
 #include "lab/judge/promise.h"
 #include "lab/race/stories.h"
 #include "lab/report/columns.h"
@@ -23,7 +23,7 @@ struct screen {
 
 static struct page open_page(void)
 {
-    struct page page = page_on(stdout, isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL);
+    struct page page = page_on(stdout, terminal_has_colours(STDOUT_FILENO));
 
     if (page.width == 0) {
         page.width = COLUMNS;

@@ -1,9 +1,9 @@
 #include "lab/play/log_view.h"
 
 #include "common/base/words.h"
-#include "common/config.h"
 #include "common/log/log_steps.h"
 #include "common/memory.h"
+#include "common/system/terminal.h"
 #include "lab/report/log_message.h"
 #include "lab/report/report_page.h"
 
@@ -108,7 +108,7 @@ void log_view_add(struct log_view *view, struct text json)
 
 bool log_view_show(struct log_view *view, struct prompt *prompt)
 {
-    bool is_faint = config_text("NO_COLOR", NULL) == NULL; /* so that answers stand out */
+    bool is_faint = terminal_has_colours(STDOUT_FILENO); /* so that answers stand out */
     bool has_lines = view->count > 0;
 
     for (size_t i = 0; i < view->count; i++) {

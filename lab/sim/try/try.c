@@ -7,6 +7,7 @@
 #include "common/base/words.h"
 #include "common/config.h"
 #include "common/system/file.h"
+#include "common/system/terminal.h"
 #include "lab/report/matrix.h"
 #include "lab/rule/rule_program.h"
 #include "lab/sim/try/log_story.h"
@@ -189,7 +190,7 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
     search->task = task;
     search->simulate = simulate;
     search->rule = argc > ARGUMENT_RULE ? argv[ARGUMENT_RULE] : task->own_rule;
-    search->page = page_on(stdout, isatty(STDOUT_FILENO) && config_text("NO_COLOR", NULL) == NULL);
+    search->page = page_on(stdout, terminal_has_colours(STDOUT_FILENO));
     search->promises = expected != NULL ? guarantees_in(text_of(expected)) : promises_of(task);
     path_format(search->folder, "%s.found", argv[0]);
     search->seed = is_graded ? strtoull(argv[ARGUMENT_SEED], NULL, 10) : 0;

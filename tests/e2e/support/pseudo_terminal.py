@@ -30,6 +30,11 @@ class PseudoTerminal:
     def type(self, keys):
         os.write(self.descriptor, keys)
 
+    def hang_up(self):
+        """Closes the terminal, as closing its window does."""
+        with open(os.devnull, "rb") as nothing:
+            os.dup2(nothing.fileno(), self.descriptor)
+
     def shows(self, text):
         """Reads the available output, and returns true if the unread output contains `text`."""
         while text not in self.unread and select.select([self.descriptor], [], [], 0.1)[0]:

@@ -1,0 +1,23 @@
+/* The terminal, which a process shares with its shell and with the shell's other jobs. */
+#ifndef ORDEM_TERMINAL_H
+#define ORDEM_TERMINAL_H
+
+#include <stdbool.h>
+
+/* False while this process is a background job. It must then neither read standard input nor change its
+ * modes: the kernel would stop the process. No signal announces `fg`, so ask again from time to time. */
+bool terminal_is_ours(void);
+
+/* Call before changing the modes of standard input. The next Ctrl-Z restores the present modes before it
+ * stops the process, because not every shell does. SIGCONT then tells the caller to change them again. */
+void terminal_save_modes(void);
+
+void terminal_set_echo(bool echoes);
+
+/* True if the descriptor is a terminal that understands escape sequences: TERM is not "dumb". */
+bool terminal_has_escapes(int descriptor);
+
+/* The same, and NO_COLOR is not set. */
+bool terminal_has_colours(int descriptor);
+
+#endif
