@@ -24,6 +24,15 @@ bool terminal_is_ours(void)
     return is_ours;
 }
 
+void terminal_defer_suspend(bool is_deferred)
+{
+    sigset_t signals;
+
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTSTP);
+    pthread_sigmask(is_deferred ? SIG_BLOCK : SIG_UNBLOCK, &signals, NULL);
+}
+
 /* ---- modes ---- */
 
 static struct termios saved_modes;

@@ -50,8 +50,8 @@ static struct {
     FILE *answers;
 } fifo;
 
-/* A terminal. If it also shows the answers, libedit edits the line. If the answers go to a pipe or a file, the
- * lines are *plain*: the kernel edits them, as it does for any filter, and no prompt is shown. */
+/* A terminal. If it also shows the answers, libedit edits the line. If the answers go to a pipe or a file,
+ * the lines are *plain*: the kernel edits them, as it does for any filter, and no prompt is shown. */
 static struct {
     uv_signal_t resized, continued;
     uv_timer_t watch;
@@ -538,16 +538,8 @@ static void close_editor(void)
 
 /* ---- sharing the terminal with the shell ---- */
 
-/* Takes the terminal in the foreground, and leaves it to the shell in the background. */
-static void follow_shell(void)
+static void take_terminal(void)
 {
-    bool was_taken = terminal.is_taken;
-
-    terminal.is_taken = terminal_is_ours();
-    update_polling();
-    if (was_taken || !terminal.is_taken) {
-        return;
-    }
     if (terminal.editor != NULL) {
         resume_editor();
     } else if (isatty(STDOUT_FILENO)) {
@@ -555,6 +547,20 @@ static void follow_shell(void)
     } else if (terminal.reads_secret) {
         begin_secret();
     }
+}
+
+/* Takes the terminal in the foreground, and leaves it to the shell in the background. */
+static void follow_shell(void)
+{
+    bool was_taken = terminal.is_taken;
+
+    terminal_defer_suspend(true);
+    terminal.is_taken = terminal_is_ours();
+    if (terminal.is_taken && !was_taken) {
+        take_terminal();
+    }
+    terminal_defer_suspend(false);
+    update_polling();
 }
 
 static void on_continued(uv_signal_t *handle, int number)

@@ -2,8 +2,8 @@
  * process.
  *
  * At a terminal, log lines appear above the line being typed. A background job reads no keys until `fg`.
- * If standard input is closed or /dev/null, there is no prompt. PROMPT_FIFO names a pipe whose lines count as typed, too. All answers are then
- * copied to a file beside the pipe. */
+ * If standard input is closed or /dev/null, there is no prompt. PROMPT_FIFO names a pipe whose lines count as
+ * typed, too. All answers are then copied to a file beside the pipe. */
 #ifndef ORDEM_PROMPT_H
 #define ORDEM_PROMPT_H
 
@@ -26,7 +26,8 @@ struct prompt {
     void (*on_secret)(struct prompt *, struct text secret);
     /* Input is skipped: a line that is longer than 1 MiB, or a script in UTF-16. */
     void (*on_refused)(struct prompt *, const struct error *);
-    /* The input has ended, or the pipe for the answers to typed lines is closed. Called at most once, and never for PROMPT_NONE. */
+    /* The input has ended, or the pipe for the answers to typed lines is closed. Called at most once, and
+     * never for PROMPT_NONE. */
     void (*on_end)(struct prompt *);
 
     /* Private. */

@@ -127,7 +127,8 @@ static int run_session(struct node_prompt *session, struct error *error)
     if (code == 0) {
         session->leave_ms = UINT64_MAX;
         if (session->prompt.source == PROMPT_NONE) {
-            fprintf(stderr, "lab: %s\n", _("standard input holds no commands (docker exec needs -i for that)"));
+            fprintf(stderr, "lab: %s\n",
+                    _("standard input holds no commands (docker exec needs -i for that)"));
             session->leave_ms = 0;
         }
         while (run_host_turn(&session->host, TURN_MS) && session->host.time_ms < session->leave_ms) {

@@ -252,7 +252,9 @@ def long_the_clients():
             command = [program(part), "client", "--target", nowhere]
             try_habits(Program(command, {}, b"type HELP", *STORE_HELP, NO_COMMANDS))
         settings = {"BROKER": nowhere, "PROXY": nowhere}
-        try_habits(Program([program("parte5"), "client"], settings, b"type help", b"help", b"login", NO_COMMANDS))
+        try_habits(
+            Program([program("parte5"), "client"], settings, b"type help", b"help", b"login", NO_COMMANDS)
+        )
 
 
 def long_the_other_short_programs():
@@ -274,14 +276,16 @@ def long_the_short_chats_client():
         for role in "broker", "proxy", "server1":
             group.short(role, role)
         command = [*group.enter, "sh", "-c", 'CHANNEL=c$$ NODE_ID=ana exec "$0"', program("parte5-short")]
-        try_habits(Program(command, group.settings, b"is a post", b"hello", b"ana: hello", is_short=True))
+        try_habits(Program(command, group.settings, b"is a post", b"hello", b'ana: "hello"', is_short=True))
 
 
 def long_the_client_of_paxos_as_a_service():
+    """Only its log shows that it is ready, so the log joins its standard output."""
     with reserved_port() as port:
         settings = {"NODE_ID": "1", "PROPOSERS": f"127.0.0.1:{port}", "HOST": "127.0.0.1"}
         command = ["sh", "-c", 'PORT=0 PAGE_PORT=0 exec "$0" client 2>&1', program("paxos")]
-        try_habits(Program(command, settings, b"the page is on port", *STORE_HELP))
+        habits = [habit for habit in HABITS if habit is not head]  # its message would go into the closed pipe
+        try_habits(Program(command, settings, b"the page is on port", *STORE_HELP), habits)
 
 
 def long_lab_broker():
@@ -334,7 +338,10 @@ def test_a_line_that_the_kernel_has_cut_is_refused():
 
 def test_a_password_stays_hidden_when_the_output_is_a_pipe():
     with Chat(1, ACCOUNTS="passwords") as chat, scratch_folder() as folder:
-        settings = {"BROKER": chat.broker.address("CLIENTS_PORT"), "PROXY": chat.proxy.address("CLIENTS_PORT")}
+        settings = {
+            "BROKER": chat.broker.address("CLIENTS_PORT"),
+            "PROXY": chat.proxy.address("CLIENTS_PORT"),
+        }
         with Shell(Program([program("parte5"), "client"], settings, b"", b"", b""), folder, DASH) as shell:
             shell.start("{} | tee out")
             shell.read(b"type help")
