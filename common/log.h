@@ -32,6 +32,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define LOG_SENTENCE_MAX 1024 /* bytes of a `message`, with the NUL */
+
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERROR };
 
 struct log_options {
@@ -62,7 +64,9 @@ struct log {
     void (*hide_prompt)(void);   /* called around writes to the screen; NULL without a prompt */
     void (*show_prompt)(void);
 
-    /* Private: the place in the group. */
+    /* Private: the group's log. Under Compose, all members also append their events to one shared file, which
+     * the demo and the judge read. A process does so only if it holds the *seat* of its name: a lock that
+     * shows that this member runs, and that a second process with the same name cannot get. */
 
     struct group_seat seat;
     char *group_path; /* owned */
@@ -72,6 +76,7 @@ struct log {
     enum log_level level;
     const char *event;
     bool to_sinks, to_watcher; /* the screen and the file, and the watcher, want the event */
+    bool is_repeat;            /* see log_mark_repeat */
     bool as_json, as_text;     /* the forms that the destinations need */
     struct buffer json, line;  /* the event as JSON, and as text */
     struct buffer line_end;    /* fields that come last on the screen */
@@ -102,6 +107,13 @@ void log_id(struct log *log, const char *name, struct text text); /* comes last 
 void log_int(struct log *log, const char *name, int64_t number);
 void log_double(struct log *log, const char *name, double number);
 void log_json(struct log *log, const char *name, struct text json); /* a value that is JSON text already */
+
+/* Adds `message`, a sentence for people. A terminal shows it in the user's language. */
+void log_sentence(struct log *log, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Keeps the event off the screen, because an earlier line has told a person the same. Files still get it, and
+ * so does a screen with LOG_LEVEL=debug or LOG_FORMAT=json. Never mark an event that the judge reads. */
+void log_mark_repeat(struct log *log);
 
 /* Ends the event. */
 void log_end(struct log *log);
