@@ -174,6 +174,7 @@ void fault_watch_set(struct fault_watch *watch, const struct fault_settings *set
         return;
     }
     watch->settings = *settings;
+    watch->shown[0] = '\0';
     watch->active = fault_settings_active(settings);
     stop_or_start_clock(watch);
     log_settings(watch->log, settings);
@@ -250,6 +251,33 @@ int fault_watch_open(struct fault_watch *watch, uv_loop_t *loop, struct log *log
         reload(watch); /* if stat has failed, this logs the reason */
     }
     return 0;
+}
+
+void fault_watch_log(struct fault_watch *watch, const char *fault, struct text peer, const char *direction,
+                     const char *path, int64_t delay_ms)
+{
+    struct log *log = watch->log;
+    size_t length = strlen(watch->shown);
+
+    if (!log_begin(log, LOG_INFO, "fault")) {
+        return;
+    }
+    log_string(log, "fault", fault);
+    log_text(log, "peer", peer);
+    if (path != NULL) {
+        log_string(log, "direction", direction);
+        log_string(log, "path", path);
+    }
+    if (delay_ms >= 0) {
+        log_int(log, "delay_ms", delay_ms);
+    }
+    if (strstr(watch->shown, fault) != NULL) {
+        log_mark_repeat(log);
+    } else {
+        snprintf(watch->shown + length, sizeof watch->shown - length, "%s ", fault);
+        log_sentence(log, "LOG_LEVEL=debug shows the repeats");
+    }
+    log_end(log);
 }
 
 void fault_watch_warn_of_lag(struct log *log)

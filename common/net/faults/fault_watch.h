@@ -45,6 +45,7 @@ struct fault_watch {
 
     struct fault_settings from_environment;
     struct log *log;
+    char shown[64];    /* the faults that fault_watch_log has put on the screen under these settings */
     const char *file;  /* NET_FAULTS_FILE, or NULL; not owned */
     struct stat known; /* the file's status at the last read; zeroed if it did not exist */
     uv_timer_t poll;
@@ -62,6 +63,12 @@ int fault_watch_open(struct fault_watch *watch, uv_loop_t *loop, struct log *log
 
 /* Logs a warning if LAG_MS is set. Paxos and the chat call it, because they ignore that variable. */
 void fault_watch_warn_of_lag(struct log *log);
+
+/* Logs that a fault hit a message between this process and `peer`, in Paxos or the chat. Most messages are
+ * heartbeats, so the screen gets only the first fault of each kind. A negative `delay_ms` and NULL are left
+ * out. */
+void fault_watch_log(struct fault_watch *watch, const char *fault, struct text peer, const char *direction,
+                     const char *path, int64_t delay_ms);
 
 /* Replaces the settings until the file changes. */
 void fault_watch_set(struct fault_watch *watch, const struct fault_settings *settings);
