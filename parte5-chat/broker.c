@@ -15,6 +15,7 @@
  * further ones. */
 #include "common/base/container_of.h"
 #include "common/base/random.h"
+#include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
 #include "parte5-chat/client/session.h"
@@ -336,6 +337,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     struct chat_broker *broker = container_of(process, struct chat_broker, process);
     uint64_t suppressed = log_limit_take_suppressed(&broker->refusals, now_ms, false);
 
+    process_watch_servers(process, &broker->servers, N_("no server is connected: requests wait for one"));
     refuse_overdue(broker, now_ms);
     keep_roll(broker);
     repeat_unanswered(broker, now_ms);

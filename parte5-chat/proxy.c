@@ -11,6 +11,7 @@
  *
  * The proxy also remembers the id of a shared volume, for servers that start (server/server_volume.c). */
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "parte5-chat/process/process.h"
 #include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/volume_note.h"
@@ -62,6 +63,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
 
     (void)now_ms;
     proxy->volume_quiet_ticks++;
+    process_watch_servers(process, &proxy->servers, N_("no server is connected: nothing is published"));
     if (clients->overflows > 0 && log_begin(&process->log, LOG_WARNING, "discard")) {
         log_string(&process->log, "reason", "a subscriber does not read as fast as others publish");
         log_int(&process->log, "times", (int64_t)clients->overflows);
@@ -74,7 +76,7 @@ int proxy_main(void)
 {
     static struct proxy proxy = {.process = {.role = "proxy", .on_tick = on_tick},
                                  .servers = {.on_message = on_publication}};
-    const struct zmq_options servers = {.type = ZMQ_XSUB};
+    const struct zmq_options servers = {.type = ZMQ_XSUB, .is_watched = true};
     const struct zmq_options clients = {.type = ZMQ_XPUB,
                                         .linger_ms = PROCESS_LINGER_MS,
                                         .frame_max = SUBSCRIPTION_MAX};

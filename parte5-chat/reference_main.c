@@ -18,7 +18,6 @@
 #include "parte5-chat/rules/reference.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,6 +29,7 @@ struct reference_process {
     struct zmq_socket servers;
     struct bad_network network; /* applies to messages from the servers */
     struct reference rule;
+    uint64_t heard;                /* the set of servers that have contacted this process */
     char path[512];                /* DATA_DIR/ranks.txt */
     char warning[CHAT_REASON_MAX]; /* the text of the last answer about different SERVERS */
 
@@ -134,34 +134,50 @@ static int rank_members(struct reference_process *reference, struct error *error
 
 /* ---- requests ---- */
 
-/* Our servers report their SERVERS, and send several heartbeats within the time-out. The assignment gives no
- * interval, so a third-party server that leaves the list may be alive. */
-static void add_advice(struct reference_process *reference, unsigned number)
-{
-    if (reference->server_lists[number][0] == '\0') {
-        log_string(&reference->process.log, "message",
-                   STRING_OF("if its heartbeats are more than %" PRIu64
-                             " ms apart, raise HEARTBEAT_TIMEOUT_MS",
-                             reference->rule.timeout_ms));
-    }
-}
-
-/* Logs a set of servers that have just entered or left the list. */
-static void log_servers(struct reference_process *reference, uint64_t servers, bool are_alive)
+static void add_server(struct reference_process *reference, unsigned number, const char *reason)
 {
     struct log *log = &reference->process.log;
 
-    for (unsigned number = 1; number <= reference->rule.count; number++) {
-        if ((servers & SERVER_BIT(number)) &&
-            log_begin(log, are_alive ? LOG_INFO : LOG_WARNING, are_alive ? "connect" : "disconnect")) {
-            log_text(log, "server", reference_name(&reference->rule, number));
-            log_int(log, "rank", reference->rule.servers[number - 1].rank);
-            log_string(log, "reason", are_alive ? "heartbeat" : "no heartbeat");
-            if (!are_alive) {
-                add_advice(reference, number);
-            }
-            log_end(log);
+    log_text(log, "server", reference_name(&reference->rule, number));
+    log_int(log, "rank", reference->rule.servers[number - 1].rank);
+    log_string(log, "reason", reason);
+}
+
+/* Logs that a server has entered the list. The rule lists all known servers for a while after its start, so a
+ * server's first contact also counts. */
+static void log_arrival(struct reference_process *reference, unsigned number, uint64_t listed_before)
+{
+    struct log *log = &reference->process.log;
+    bool is_news = !(listed_before & reference->heard & SERVER_BIT(number));
+
+    reference->heard |= SERVER_BIT(number);
+    if (is_news && log_begin(log, LOG_INFO, "connect")) {
+        add_server(reference, number, "heartbeat");
+        log_sentence(log, "%s is alive", reference->rule.servers[number - 1].name);
+        log_end(log);
+    }
+}
+
+/* Logs that a server has left the list. Our servers report their SERVERS, and send several heartbeats within
+ * the time-out. The assignment gives no interval, so a third-party server may still be alive. */
+static void log_departure(struct reference_process *reference, unsigned number)
+{
+    struct log *log = &reference->process.log;
+    const char *name = reference->rule.servers[number - 1].name;
+
+    if (!(reference->heard & SERVER_BIT(number))) {
+        log_say(log, LOG_INFO, "connect", "waiting for %s", name);
+    } else if (log_begin(log, LOG_WARNING, "disconnect")) {
+        add_server(reference, number, "no heartbeat");
+        if (reference->server_lists[number][0] != '\0') {
+            log_sentence(log, "%s counts as dead", name);
+        } else {
+            log_sentence(log,
+                         "%s counts as dead: if its heartbeats are more than %llu ms apart, raise "
+                         "HEARTBEAT_TIMEOUT_MS",
+                         name, (unsigned long long)reference->rule.timeout_ms);
         }
+        log_end(log);
     }
 }
 
@@ -191,11 +207,9 @@ static void answer_list(const struct reference *rule, struct chat_ranks *list)
 
 /* Warns a server if a live server, even one of the same name, has other SERVERS. The two would form separate
  * chats at one broker, or wait for each other. */
-static void compare_lists(struct reference_process *reference, const struct chat_message *request,
+static void compare_lists(struct reference_process *reference, unsigned number, struct text list,
                           struct chat_message *answer)
 {
-    struct text list = request->message;
-    int number = reference_register(&reference->rule, request->user, NULL);
     uint64_t alive = reference_list(&reference->rule);
 
     if (list.length == 0 || list.length >= MEMBERS_NAMES_MAX) {
@@ -254,12 +268,13 @@ static void on_frames(struct zmq_socket *socket, const struct text *frames, size
     } else {
         process_follow(process, frames[count - 1]);
         code = answer_request(reference, request, &answer, &error);
-        log_servers(reference, reference_list(&reference->rule) & ~alive_before, true);
     }
     if (code != 0) {
         answer = chat_message_refusal(request, error.text);
     } else if (request->service != SERVICE_LIST) {
-        compare_lists(reference, request, &answer);
+        unsigned number = (unsigned)reference_register(&reference->rule, request->user, NULL);
+        log_arrival(reference, number, alive_before);
+        compare_lists(reference, number, request->message, &answer);
     }
     struct text bytes = process_encode(process, &answer, CHAT_ANSWER);
     process_trace_sent(process, &answer, bytes);
@@ -292,7 +307,12 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
 
     (void)now_ms;
     reference_tick(&reference->rule, fault_watch_now(&reference->network.watch));
-    log_servers(reference, before & ~reference_list(&reference->rule), false);
+    uint64_t departed = before & ~reference_list(&reference->rule);
+    for (unsigned number = 1; number <= reference->rule.count; number++) {
+        if (departed & SERVER_BIT(number)) {
+            log_departure(reference, number);
+        }
+    }
 }
 
 static void on_leave(struct chat_process *process)

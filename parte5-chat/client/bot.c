@@ -3,6 +3,7 @@
  * primary. It logs its messages and their outcomes for the judge. */
 #include "common/base/container_of.h"
 #include "common/base/random.h"
+#include "common/base/words.h"
 #include "common/config.h"
 #include "common/system/clock.h"
 #include "parte5-chat/client/session.h"
@@ -24,6 +25,7 @@ struct bot {
     char name[24], channel[NAME_MAX_LENGTH + 1];
     const char *password; /* ignored by a chat without passwords */
     unsigned published;   /* the messages published since it chose the channel */
+    struct log_condition failure;
 };
 
 static void ask(struct bot *bot)
@@ -88,7 +90,13 @@ static void log_failure(struct bot *bot, const struct chat_message *refusal)
         return; /* with a wrong password, the registration fails next */
     }
     if (log_begin(log, LOG_WARNING, "discard")) {
-        log_string(log, "message", refusal != NULL ? "refused" : "no answer");
+        /* During an outage, each refused login leads to a refused registration. */
+        bool is_sequel = bot->step == SERVICE_REGISTER && bot->failure.sentence != 0;
+        if (is_sequel ||
+            !log_condition_changes(&bot->failure, STRING_OF("%.*s", (int)reason.length, reason.bytes))) {
+            log_mark_repeat(log);
+        }
+        log_string(log, "message", refusal != NULL ? N_("refused") : N_("no answer"));
         log_string(log, "service", chat_service_name(bot->step));
         if (reason.length > 0) {
             log_text(log, "reason", reason);
@@ -117,6 +125,9 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
         session_log_complete(session, done ? WRITE_DONE : WRITE_POSSIBLY_DONE);
     }
     if (answer != NULL && (answer->status != STATUS_ERROR || channel_exists)) {
+        if (bot->step == SERVICE_PUBLISH) { /* a backup may answer the other steps without a primary */
+            log_condition_end(&bot->process.log, &bot->failure, "connect", "the chat accepts posts again");
+        }
         bot->step = advance(bot, &answer->channels);
     } else {
         log_failure(bot, answer);

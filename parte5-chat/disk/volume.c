@@ -176,7 +176,7 @@ static unsigned owner_of(const struct lock_file *file, struct text name, int64_t
 }
 
 /* Parses leader.lock. Its fence must be the one that `lock` has already, from the name of its folder. */
-static bool parse_lock(const struct lock_file *file, struct text bytes, struct lock *lock)
+static bool parse_lock(struct lock_file *file, struct text bytes, struct lock *lock)
 {
     struct json_object object = {0};
     const struct json_member *owner = NULL;
@@ -190,12 +190,14 @@ static bool parse_lock(const struct lock_file *file, struct text bytes, struct l
 
     if (valid) {
         lock->owner = owner_of(file, owner->text, lock->fence);
+        text_copy(file->owner, sizeof file->owner, owner->text);
+        text_make_printable(file->owner);
     }
     json_object_free(&object);
     return valid;
 }
 
-int lock_file_read(const struct lock_file *file, struct lock *lock, struct error *error)
+int lock_file_read(struct lock_file *file, struct lock *lock, struct error *error)
 {
     struct buffer bytes = {0};
     struct stat status;

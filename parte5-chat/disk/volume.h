@@ -45,8 +45,9 @@ struct lock_file {
     char folder[STORE_PATH_MAX];        /* the volume's mount point */
     const struct chat_members *members; /* not owned */
     unsigned self;
-    int64_t fence;            /* the last reign that this process began; 0 before the first */
-    char id[UUID_LENGTH + 1]; /* the UUID of the volume */
+    int64_t fence;                   /* the last reign that this process began; 0 before the first */
+    char id[UUID_LENGTH + 1];        /* the UUID of the volume */
+    char owner[NAME_MAX_LENGTH + 1]; /* the name in the last lock that was read; SERVERS may lack it */
 };
 
 /* Opens the volume with this `id`. If `id` is NULL, accepts the volume in the folder or creates one.
@@ -55,7 +56,7 @@ int lock_file_open(struct lock_file *file, const char *folder, const char *id,
                    const struct chat_members *members, unsigned self, struct error *error);
 
 /* Reads leader.lock of the last reign. ERROR_FILE: it is unreadable or damaged, or the volume is gone. */
-int lock_file_read(const struct lock_file *file, struct lock *lock, struct error *error);
+int lock_file_read(struct lock_file *file, struct lock *lock, struct error *error);
 
 /* Compare and swap: begins, renews or ends this server's reign. `holds` receives the resulting lock, which
  * equals `wanted` only if this process wrote it. After ERROR_FILE or ERROR_FULL the outcome is unknown. */

@@ -4,6 +4,7 @@
 
 #include "common/config.h"
 #include "common/log/event.h"
+#include "common/log/log_condition.h"
 #include "common/loop/runtime.h"
 #include "common/net/target.h"
 #include "common/net/zmq/zmq_socket.h"
@@ -18,6 +19,8 @@
  * connection is faster. Clients repeat their requests, and fetch the posts that they have missed. */
 #define PROCESS_OUTAGE_MS 6000
 
+#define PROCESS_CONNECT_MS 1000 /* a connection that works is up after this time */
+
 /* The reference server's name in NET_PARTITION, whatever its NODE_ID. */
 #define NAME_OF_REFERENCE "reference"
 
@@ -30,6 +33,7 @@ struct chat_process {
     struct lamport clock;
     int64_t ahead_us; /* added to timestamps; set by sync_time */
     struct discards discards;
+    struct peer_watch servers;          /* see process_watch_servers */
     int64_t acked_seq[SERVERS_MAX + 1]; /* by server: the seq of its last logged acknowledgement */
     uv_timer_t tick;
     struct chat_message received;                /* the last decoded message */
@@ -84,6 +88,10 @@ void process_run(struct chat_process *process);
 
 /* Begins the shutdown, or during the start-up leaves that to process_run. Further calls do nothing. */
 void process_leave(struct chat_process *process);
+
+/* For the broker and the proxy, at each tick: logs when no server is connected to the watched socket, and
+ * when one returns. */
+void process_watch_servers(struct chat_process *process, struct zmq_socket *servers, const char *loss);
 
 /* Logs a rate-limited warning about an invalid message. */
 void process_discard(struct chat_process *process, const struct error *error, const char *from);

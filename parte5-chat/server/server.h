@@ -5,7 +5,7 @@
  *     server_accounts.c  passwords and tokens
  *     server_broker.c    the connection to the broker
  *     server_clocks.c    the server's clock and the Berkeley rounds
- *     server_log.c       the events that show who leads
+ *     server_log.c       the events that show who leads, and who is gone
  *
  * Each mode has its own state and files: see server_replicated.h and server_shared.h. */
 #ifndef ORDEM_CHAT_SERVER_H
@@ -124,8 +124,12 @@ struct server {
     struct change_list answered;          /* the changes that `outgoing` acknowledges */
 
     struct server_summary summary;
-    int64_t followed;  /* the epoch of the last leader that this server has logged */
-    uint64_t recorded; /* the number of clients' changes since the start */
+    struct {
+        struct peer_watch leader, broker, proxy;
+    } watches;
+    char leader[NAME_MAX_LENGTH + 1]; /* the last leader that this server has logged */
+    int64_t followed;                 /* that leader's epoch */
+    uint64_t recorded;                /* the number of clients' changes since the start */
 };
 
 /* Returns the time for time-outs. It stops while NET_HOLD holds messages. */
@@ -267,10 +271,15 @@ void server_ask_lock(struct server *server, const struct coordination *action);
 /* Adds `epoch` to the current event and, with elections, `term`. */
 void server_add_epoch(struct server *server, int64_t epoch);
 
-void server_log_epoch(struct server *server, const char *event, const char *state, int64_t epoch);
+void server_log_epoch(struct server *server, const char *event, const char *state, int64_t epoch,
+                      const char *message);
 
-/* Logs the primary of a backup, once for each epoch. */
-void server_log_primary(struct server *server);
+/* Logs that this server follows `leader`, once for each epoch. */
+void server_log_leader(struct server *server, const char *event, const char *state, int64_t epoch,
+                       const char *leader);
+
+/* Logs when the broker or the proxy is gone, and when it returns. */
+void server_watch_relays(struct server *server, uint64_t passed_ms);
 
 /* Logs a summary, if one is due. */
 void server_tick_summary(struct server *server, uint64_t now_ms);

@@ -1,5 +1,7 @@
-/* The log events that show a person who leads, and that a server is at work. */
+/* The log events that show a person who leads, who is gone, and that a server is at work. */
 #include "parte5-chat/server/server.h"
+
+#include "common/base/words.h"
 
 #include <inttypes.h>
 
@@ -21,24 +23,47 @@ void server_add_epoch(struct server *server, int64_t epoch)
     }
 }
 
-void server_log_epoch(struct server *server, const char *event, const char *state, int64_t epoch)
+void server_log_epoch(struct server *server, const char *event, const char *state, int64_t epoch,
+                      const char *message)
 {
     if (log_begin(&server->process.log, LOG_INFO, event)) {
         log_string(&server->process.log, "state", state);
         server_add_epoch(server, epoch);
+        log_string(&server->process.log, "message", message);
         log_end(&server->process.log);
     }
 }
 
-void server_log_primary(struct server *server)
+void server_log_leader(struct server *server, const char *event, const char *state, int64_t epoch,
+                       const char *leader)
 {
-    const struct replication *replication = &server->replication;
-    bool follows = replication->role == ROLE_BACKUP && replication->primary != NO_SERVER &&
-                   replication->primary != server->self;
+    if (epoch != server->followed) {
+        server->followed = epoch;
+        text_copy(server->leader, sizeof server->leader, text_of(leader));
+        server->watches.leader = (struct peer_watch){.was_reached = true}; /* this line ends an absence */
+        server_log_epoch(server, event, state, epoch, STRING_OF(N_("follows %s"), leader));
+    }
+}
 
-    if (follows && replication->epoch != server->followed) {
-        server->followed = replication->epoch;
-        server_log_epoch(server, "follow", "backup", replication->epoch);
+/* ---- the broker and the proxy ---- */
+
+/* A paused process keeps its connections, and neither of the two owes a server an answer. So a server notices
+ * only that one has ended, or that its machine is unreachable. */
+void server_watch_relays(struct server *server, uint64_t passed_ms)
+{
+    struct log *log = &server->process.log;
+
+    if (server->broker_link.is_up) {
+        peer_watch_hear(&server->watches.broker, log, N_("the broker"));
+    } else if (server->broker_link.is_wanted) {
+        peer_watch_miss(&server->watches.broker, log, passed_ms, PROCESS_CONNECT_MS, N_("the broker"),
+                        N_("the broker is gone: no client reaches this server"));
+    }
+    if (zmq_socket_connections(&server->publisher).is_up) {
+        peer_watch_hear(&server->watches.proxy, log, N_("the proxy"));
+    } else {
+        peer_watch_miss(&server->watches.proxy, log, passed_ms, PROCESS_CONNECT_MS, N_("the proxy"),
+                        N_("the proxy is gone: posts are stored, but not published"));
     }
 }
 

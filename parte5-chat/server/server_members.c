@@ -1,8 +1,44 @@
-/* COORDINATION=bully: what a leader logs, and tells its clients, about servers that are missing, dropped or
- * back. */
+/* COORDINATION=bully: what a server logs about the others, and what a leader tells its clients while some are
+ * missing. */
 #include "parte5-chat/server/server_replicated.h"
 
+#include "common/base/words.h"
+
 #include <stdio.h>
+
+/* ---- the primary, and the reference server ---- */
+
+void server_hear_primary(struct server *server, unsigned from)
+{
+    const struct replication *replication = &server->replication;
+
+    if (replication->role == ROLE_BACKUP && from == replication->primary && server_is_peer(server, from)) {
+        const char *name = server->members.items[from].name;
+        server_log_leader(server, "follow", "backup", replication->epoch, name);
+        peer_watch_hear(&server->watches.leader, &server->process.log, name);
+    }
+}
+
+/* A mute server neither asks nor listens. A backup misses its primary a little before the election does, so
+ * that the log has the cause before the effect. */
+void server_watch_members(struct server *server, uint64_t passed_ms)
+{
+    struct replicated_state *state = server->replicated;
+    struct log *log = &server->process.log;
+
+    if (server_is_mute(server)) {
+        return;
+    }
+    peer_watch_miss(&state->reference_watch, log, passed_ms, state->timeout_ms, N_("the reference server"),
+                    N_("the reference server is silent: the servers elect a primary among themselves"));
+    if (server->replication.role == ROLE_BACKUP) {
+        peer_watch_miss(&server->watches.leader, log, passed_ms, state->timeout_ms * 3 / 4, N_("a primary"),
+                        STRING_OF(N_("the primary, %s, is silent: writes wait for a takeover"),
+                                  server->leader));
+    }
+}
+
+/* ---- servers that are missing, dropped or back ---- */
 
 static void log_member(struct server *server, unsigned number, enum log_level level, const char *event,
                        const char *reason)
@@ -52,15 +88,16 @@ static const char *reason_to_wait(const struct server *server)
         return CHAT_NO_MAJORITY;
     }
     if (server->replication.awaited & ~server->replication.answered) {
-        return "the link to the broker or to a peer was lost, so this server may be the isolated one";
+        return N_("the link to the broker or to a peer was lost, so this server may be the isolated one");
     }
-    return "may have the latest acknowledged writes: start it, or give it up (parte5 give-up)";
+    return N_("may have the latest acknowledged writes: start it, or give it up (parte5 give-up)");
 }
 
 /* Logs the servers that the takeover waits for, and prepares the refusal for clients. */
 static void report_missing_servers(struct server *server)
 {
     struct replicated_state *state = server->replicated;
+    bool is_new = server->chat.changes.count == 0; /* the others may only be starting */
     struct buffer names = {0};
 
     (void)replication_missing(&server->replication, &names);
@@ -71,10 +108,11 @@ static void report_missing_servers(struct server *server)
     snprintf(state->wait_refusal, sizeof state->wait_refusal, CHAT_MISSING_SERVERS "%.200s",
              buffer_string(&names));
     text_make_printable(state->wait_refusal); /* a name may have been cut */
-    if (log_begin(&server->process.log, LOG_WARNING, "elect")) {
+    if (log_begin(&server->process.log, is_new ? LOG_INFO : LOG_WARNING, "elect")) {
         log_string(&server->process.log, "state", "waits");
         log_text(&server->process.log, "server", buffer_text(&names));
         log_string(&server->process.log, "reason", reason_to_wait(server));
+        log_sentence(&server->process.log, "cannot accept writes yet");
         log_end(&server->process.log);
     }
     buffer_free(&names);
@@ -92,12 +130,12 @@ void server_do_member_action(struct server *server, const struct replication_act
     case REPLICATION_DROPPED:
         count_majority(server);
         log_member(server, action->to, LOG_WARNING, "disconnect",
-                   server->replicated->waits_since_ms == 0 ? "does not answer: writes continue without it"
+                   server->replicated->waits_since_ms == 0 ? N_("does not answer: writes continue without it")
                                                            : CHAT_NO_MAJORITY);
         break;
     case REPLICATION_RETURNED:
         count_majority(server);
-        log_member(server, action->to, LOG_INFO, "connect", "has caught up, and is in sync again");
+        log_member(server, action->to, LOG_INFO, "connect", N_("has caught up, and is in sync again"));
         break;
     case REPLICATION_LEADING:
         server->replicated->waits_since_ms = 0;

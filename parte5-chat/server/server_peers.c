@@ -9,6 +9,7 @@
 #include "parte5-chat/server/server_replicated.h"
 
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 
 static const char pass_frame[] = "pass";
 
@@ -204,7 +205,7 @@ static void hear_note(struct server *server, const struct replication_note *note
         }
         replication_hear(&server->replication, note, server_rules_ms(server), &actions);
         server_do_replication(server, &actions);
-        server_log_primary(server);
+        server_hear_primary(server, note->from);
     }
     if (note->type == NOTE_PING && note->epoch >= server->replication.epoch) {
         server_hear_notice(server, &(struct notice){.type = NOTICE_COORDINATOR,
@@ -357,6 +358,7 @@ static void hear_reference(struct server *server, struct text bytes)
     if (!process_receive(&server->process, CHAT_ANSWER, bytes, "the reference server")) {
         return;
     }
+    peer_watch_hear(&state->reference_watch, &server->process.log, N_("the reference server"));
     if (answer->status != STATUS_ERROR && answer->description.length > 0) {
         log_lists_warning(server, answer->description);
     }

@@ -7,8 +7,6 @@
 
 #include "common/system/clock.h"
 
-#define FIRST_CONNECT_MS 1000 /* after the start, a connection that works is up by then */
-
 /* ---- another chat ---- */
 
 static void update_identity(struct server *server)
@@ -81,7 +79,7 @@ static bool has_met_peers(const struct server *server)
         }
     }
     return server->members.count == 1 || server->replication.in_sync ||
-           server->replicated->awake_ms >= FIRST_CONNECT_MS;
+           server->replicated->awake_ms >= PROCESS_CONNECT_MS;
 }
 
 /* ---- lost links ---- */
@@ -138,7 +136,7 @@ bool server_check_presence(struct server *server, uint64_t passed_ms)
     if (state->address.target != NULL) {
         (void)own_address_check(&state->address, &server->process.log, clock_monotonic_ms());
     }
-    if (broker->was_lost || broker->down_ms >= FIRST_CONNECT_MS) {
+    if (broker->was_lost || broker->down_ms >= PROCESS_CONNECT_MS) {
         replication_miss_broker(&server->replication);
     }
     bool is_present = !state->address.is_lost;
@@ -147,7 +145,9 @@ bool server_check_presence(struct server *server, uint64_t passed_ms)
         server_tick_links(server, passed_ms);
         is_present = !yields_to_another_chat(server, passed_ms);
     }
-    if (!is_present) {
+    if (is_present) {
+        server_watch_members(server, passed_ms);
+    } else {
         server_use_broker(server, false);
     }
     state->candidacy.is_disabled = !is_present || server_is_mute(server);

@@ -3,7 +3,7 @@
  *     server_replicated.c  the mode's functions (struct server_mode)
  *     server_peers.c       sockets and messages of other servers and of the reference server
  *     server_links.c       the connections to other servers, also through a firewall
- *     server_members.c     servers that are missing, dropped or back
+ *     server_members.c     servers that lead, or are missing, dropped or back
  *     server_presence.c    when this server stands back */
 #ifndef ORDEM_CHAT_SERVER_REPLICATED_H
 #define ORDEM_CHAT_SERVER_REPLICATED_H
@@ -47,6 +47,7 @@ struct replicated_state {
     struct candidacy candidacy;
 
     struct zmq_socket reference; /* ZMQ_DEALER at the reference server: [][request] */
+    struct peer_watch reference_watch;
     uint64_t next_heartbeat_ms;
     bool ranked;                         /* the reference server has confirmed the rank */
     char lists_warning[CHAT_REASON_MAX]; /* the reference server's last warning about SERVERS */
@@ -98,6 +99,14 @@ void server_tick_links(struct server *server, uint64_t passed_ms);
 
 /* Logs that server `from` cannot connect to the port of server `to`. */
 void server_log_unreachable(struct server *server, unsigned from, unsigned to);
+
+/* ---- server_members.c ---- */
+
+/* Logs the primary of a backup. Call it after the replication has handled a note of server `from`. */
+void server_hear_primary(struct server *server, unsigned from);
+
+/* Logs when the primary or the reference server falls silent. */
+void server_watch_members(struct server *server, uint64_t passed_ms);
 
 /* ---- server_replicated.c ---- */
 

@@ -5,6 +5,7 @@
 #include "parte5-chat/server/server_shared.h"
 
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/system/clock.h"
 
 #define DRIFT_PPM 1000 /* tolerates a drift of 86 seconds a day */
@@ -109,13 +110,25 @@ static void update_links(struct server *server)
     }
 }
 
-static void log_new_leader(struct server *server)
+/* The leader renews its lock three times in each lease. A follower misses it a little before the lease
+ * expires, so that the log has the cause before the takeover. */
+static void watch_leader(struct server *server, uint64_t passed_ms)
 {
-    const struct lock *lock = &server->shared->lease.lock;
+    const struct lease *lease = &server->shared->lease;
+    struct log *log = &server->process.log;
+    unsigned owner = lease->lock.owner;
+    const char *name = server->shared->lock.owner;
 
-    if (!server->shared->lease.leading && lock->owner != NO_SERVER && lock->fence != server->followed) {
-        server->followed = lock->fence;
-        server_log_epoch(server, "elect", "follows", lock->fence);
+    if (owner == NO_SERVER || owner == server->self || server->shared->lock_failed) {
+        return;
+    }
+    server_log_leader(server, "elect", "follows", lease->lock.fence, name);
+    if (clock_boottime_ms() - lease->seen_ms < lease->options.lease_ms / 2) {
+        peer_watch_hear(&server->watches.leader, log, name);
+    } else {
+        peer_watch_miss(
+            &server->watches.leader, log, passed_ms, lease->options.lease_ms / 3, name,
+            STRING_OF(N_("the leader, %s, does not renew its lease: requests wait for a takeover"), name));
     }
 }
 
@@ -125,6 +138,7 @@ static bool check_presence(struct server *server, uint64_t passed_ms)
     struct coordinations list = {0};
 
     if (server_confirm_volume(server, passed_ms)) {
+        watch_leader(server, passed_ms);
         return true;
     }
     lease_leave(&server->shared->lease, clock_boottime_ms(), &list);
@@ -177,7 +191,6 @@ static void tick(struct server *server, uint64_t now_ms, struct coordinations *o
     if (now_ms >= state->next_links_ms && replication_leads(&server->replication) && holds_fence(server)) {
         update_links(server);
     }
-    log_new_leader(server);
     if (!yield_without_broker(server, out) && !lets_others_go_first(server)) {
         lease_tick(&state->lease, clock_boottime_ms(), out);
     }
@@ -265,10 +278,21 @@ static void lead(struct server *server, int64_t epoch)
     }
 }
 
+static const char *reason_to_step_down(const struct server *server)
+{
+    if (server->process.leaving) {
+        return N_("leads no more: it is stopping");
+    }
+    if (clock_boottime_ms() >= server->shared->lease.valid_until_ms) {
+        return N_("leads no more: its lease has expired");
+    }
+    return N_("leads no more: it cannot serve");
+}
+
 /* Frees the chat. The next takeover reads it from the volume. */
 static void step_down(struct server *server)
 {
-    server_log_epoch(server, "step_down", "follows", server->shared->lock.fence);
+    server_log_epoch(server, "step_down", "follows", server->shared->lock.fence, reason_to_step_down(server));
     server_forget_pending_writes(server, true);
     server_drop_outgoing(server);
     server_use_broker(server, false);
