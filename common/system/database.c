@@ -82,7 +82,8 @@ int database_open(struct database *database, const char *folder, const char *fil
     return 0;
 }
 
-int database_refuse(const struct database *database, const char *doing, struct error *error)
+/* Sets ERROR_FILE with the failed operation and SQLite's reason, and returns it. */
+static int database_refuse(const struct database *database, const char *doing, struct error *error)
 {
     *error = database->subject;
     error_because(error, doing);

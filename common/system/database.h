@@ -19,10 +19,7 @@ struct database {
 int database_open(struct database *database, const char *folder, const char *file, const char *schema,
                   int chunk, struct error *error);
 
-/* Sets ERROR_FILE with the failed operation (`doing`, marked with N_) and SQLite's reason, and returns it. */
-int database_refuse(const struct database *database, const char *doing, struct error *error);
-
-/* Runs statements that return no rows. */
+/* Runs statements that return no rows. An ERROR_FILE names the operation `doing`, which is marked with N_. */
 int database_run(struct database *database, const char *sql, const char *doing, struct error *error);
 
 /* Prepares a statement, which lives until database_close. */

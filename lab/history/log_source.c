@@ -60,11 +60,10 @@ static int add_source(struct log_sources *sources, const char *path, int descrip
 /* Returns true if the file continues a rotated log, FILE.1. */
 static bool is_rotated(const struct log_source *source)
 {
-    static const char event[] = "\"event\":\"rotate\"";
     char start[400];
     struct text text = log_read_beginning(source->descriptor, start, sizeof start);
 
-    return memmem(text.bytes, text.length, event, strlen(event)) != NULL;
+    return text_contains(text, text_of("\"event\":\"rotate\""));
 }
 
 static int add_file(struct log_sources *sources, const char *path, bool optional, struct error *error)

@@ -273,7 +273,7 @@ static int read_public_url(struct live_server *server, const char *url, struct e
     while (rest.length > 0 && rest.bytes[rest.length - 1] == '/') {
         rest.length--;
     }
-    if (!text_is_name(rest, 200, ".-_~:/[]%") || memmem(rest.bytes, rest.length, "//", 2) != NULL) {
+    if (!text_is_name(rest, 200, ".-_~:/[]%") || text_contains(rest, text_of("//"))) {
         return error_set(error, ERROR_CONFIG,
                          "the public address is \"%.60s\": write it like http://192.168.0.10:8800", url);
     }

@@ -16,7 +16,7 @@
 #define LAST_SET     1000        /* the id of the SET that follows the faults */
 
 struct set {
-    unsigned id, typed_at;
+    unsigned id;
     unsigned place; /* in the common sequence, from 1; 0 until a node delivers it */
     unsigned first_node;
     size_t typing, deliveries[PROCESSES_MAX]; /* moments, for recorder_cite */
@@ -272,7 +272,7 @@ static enum step_end type_set(struct cluster_step step)
     char words[CONTENT_WORDS_SIZE];
 
     TELL(name, _("%s reads SET %s %s from its keyboard"), name, key, content_quote(value, words));
-    stores.sets[stores.set_count++] = (struct set){step.message, step.to, .typing = recorder_now()};
+    stores.sets[stores.set_count++] = (struct set){.id = step.message, .typing = recorder_now()};
     stores.last_progress_us = mailbox->now_us;
     return world_dispatch(step.to, (struct step_event){ON_LINE}, text_of(line));
 }
