@@ -39,6 +39,7 @@ void chat_free_events(struct chat_event *events)
     for (struct chat_event *event = events, *next; event != NULL; event = next) {
         next = event->next;
         change_list_free(&event->note.changes);
+        replication_actions_free(&event->commit.actions);
         change_unref(event->change);
         free(event);
     }
@@ -63,8 +64,8 @@ struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned t
                              const struct chat_event *event)
 {
     /* A write to the volume can take longer than a lease. */
-    bool is_slow = event->kind == EVENT_NOTE && to == VOLUME && chat_fails(world, 50);
-    bool is_quick = world->quick_lock && event->kind != EVENT_NOTE && (from == VOLUME || to == VOLUME);
+    bool is_slow = event->kind == EVENT_COMMIT && to == CHAT_VOLUME && chat_fails(world, 50);
+    bool is_quick = world->quick_lock && event->kind != EVENT_COMMIT && (from == CHAT_VOLUME || to == CHAT_VOLUME);
     uint64_t at_ms = world->now_ms + 1 + random_below(&world->random, is_quick ? 2 : CHAT_DELAY_MS);
     uint64_t *last_ms = &world->last_ms[from][to];
 

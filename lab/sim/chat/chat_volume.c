@@ -1,7 +1,8 @@
-/* The simulated volume of the chat, with leader.lock and the files that the leader writes. */
+/* The simulated volume of the chat, with leader.lock and the files that the leader writes.
+ *
+ * As in server_shared.c, the leader's replication has no peers. The leader loads the files when it takes
+ * over, and answers a client only after the volume has stored the change under a valid fencing number. */
 #include "lab/sim/chat/chat_world.h"
-
-#include <sys/param.h>
 
 /* Reads the lock, or swaps it if it is as the server found it. The answer has the lock. */
 static void handle_lock(struct chat_world *world, const struct chat_event *event)
@@ -18,42 +19,63 @@ static void handle_lock(struct chat_world *world, const struct chat_event *event
         lease_admits(&world->volume.fence, lock->fence);
     }
     const struct chat_event answer = {.kind = EVENT_NOTICE, .notice = {.type = NOTICE_LOCK, .lock = *lock}};
-    chat_send(world, VOLUME, event->from, &answer)->life = event->life; /* a crash since then loses it */
+    chat_send(world, CHAT_VOLUME, event->from, &answer)->life = event->life; /* a crash since then loses it */
 }
 
-/* The volume stores a leader's changes as a backup would, unless the leader's fencing number is outdated. */
-static void handle_note_at_volume(struct chat_world *world, const struct chat_event *event)
+void chat_volume_load(const struct chat_world *world, struct chat_server *server)
+{
+    change_list_free(&server->disk);
+    change_list_copy(&server->disk, &world->volume.chat.changes, 0);
+}
+
+/* Takes the list over. A commit may be slow, and may reach the volume after the server has crashed. */
+void chat_volume_commit(struct chat_world *world, struct chat_server *server, struct replication_actions *list)
+{
+    const struct chat_event event = {.kind = EVENT_COMMIT, .commit = {server->replication.epoch, *list}};
+
+    if (list->count > 0) {
+        chat_send(world, server->number, CHAT_VOLUME, &event);
+    }
+    *list = (struct replication_actions){0};
+}
+
+static void store(struct chat_world *world, const struct chat_event *event, struct change *change)
 {
     struct chat_volume *volume = &world->volume;
-    struct replication_actions actions = {0};
-    struct replication_note note = event->note;
-    size_t before = volume->chat.changes.count;
 
-    replication_tick(&volume->replication, world->now_ms, &(struct replication_actions){0});
-    if (world->options.variant == CHAT_NO_FENCING) {
-        note.epoch = MAX(note.epoch, volume->replication.epoch);
-        volume->replication.primary = event->from;
-    } else if (!lease_admits(&volume->fence, note.epoch)) {
-        note.epoch = -1; /* the writer is fenced off, so replication_hear must refuse its message */
-    }
-    replication_hear(&volume->replication, &note, world->now_ms, &actions);
-    if (volume->chat.changes.count != before && event->note.epoch < volume->lock.fence) {
+    if (event->commit.epoch < volume->lock.fence) {
         recorder_violation(CHAT_ONE_LEADER,
                            _("server%u wrote with fencing number %lld after %lld was issued"), event->from,
-                           (long long)event->note.epoch, (long long)volume->lock.fence);
+                           (long long)event->commit.epoch, (long long)volume->lock.fence);
+    } else {
+        chat_apply(&volume->chat, change);
     }
-    for (size_t i = 0; i < actions.count; i++) {
-        if (actions.items[i].type == REPLICATION_SEND && actions.items[i].to != VOLUME) {
-            chat_send_note(world, VOLUME, &actions.items[i]);
-        }
-    }
-    replication_actions_free(&actions);
 }
 
-void chat_volume_handle(struct chat_world *world, const struct chat_event *event)
+/* Stores the changes and returns the actions to the server, or deposes a server that is fenced off. */
+static void handle_commit(struct chat_world *world, struct chat_event *event)
 {
-    if (event->kind == EVENT_NOTE) {
-        handle_note_at_volume(world, event);
+    struct replication_actions *actions = &event->commit.actions;
+    struct chat_event answer = {.kind = EVENT_NOTICE,
+                                .notice = {.type = NOTICE_DEPOSED, .epoch = event->commit.epoch}};
+
+    if (lease_admits(&world->volume.fence, event->commit.epoch) ||
+        world->options.variant == CHAT_NO_FENCING) {
+        for (size_t i = 0; i < actions->count; i++) {
+            if (actions->items[i].type == REPLICATION_RECORD) {
+                store(world, event, actions->items[i].change);
+            }
+        }
+        answer = (struct chat_event){.kind = EVENT_COMMIT, .commit = event->commit};
+        *actions = (struct replication_actions){0};
+    }
+    chat_send(world, CHAT_VOLUME, event->from, &answer)->life = event->life;
+}
+
+void chat_volume_handle(struct chat_world *world, struct chat_event *event)
+{
+    if (event->kind == EVENT_COMMIT) {
+        handle_commit(world, event);
     } else {
         handle_lock(world, event);
     }
