@@ -14,7 +14,7 @@
 #include "common/base/words.h"
 #include "parte5-chat/process/process.h"
 #include "parte5-chat/rules/names.h"
-#include "parte5-chat/wire/volume_note.h"
+#include "parte5-chat/wire/volume_message.h"
 
 #include <stdlib.h>
 
@@ -30,7 +30,7 @@ struct proxy {
 
 /* Remembers an id. Answers the question for it, and contradicts a server of another volume. An XSUB socket
  * sends the answer to all servers. */
-static void handle_volume_note(struct proxy *proxy, struct text id)
+static void handle_volume_message(struct proxy *proxy, struct text id)
 {
     bool is_held = proxy->volume_id[0] != '\0' && proxy->volume_quiet_ticks < VOLUME_HOLD_TICKS;
 
@@ -39,7 +39,7 @@ static void handle_volume_note(struct proxy *proxy, struct text id)
         proxy->volume_quiet_ticks = 0;
         return;
     }
-    struct volume_note answer = volume_note_of(proxy->volume_id);
+    struct volume_message answer = volume_message_of(proxy->volume_id);
     struct text frame = text_of(answer.text);
     (void)zmq_socket_send(&proxy->servers, &frame, 1, NULL); /* a server repeats its question */
 }
@@ -49,8 +49,8 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
     struct proxy *proxy = container_of(socket, struct proxy, servers);
     struct text id;
 
-    if (volume_note_read(frames[0], &id)) {
-        handle_volume_note(proxy, id);
+    if (volume_message_read(frames[0], &id)) {
+        handle_volume_message(proxy, id);
     } else {
         (void)zmq_socket_send(&proxy->clients, frames, count, NULL); /* on_tick logs the losses */
     }
@@ -81,14 +81,14 @@ int proxy_main(void)
                                         .linger_ms = PROCESS_LINGER_MS,
                                         .frame_max = SUBSCRIPTION_MAX};
     const struct text subscribe_to_all = {"\1", 1};
-    const struct text subscribe_to_notes = text_of(VOLUME_SUBSCRIPTION);
+    const struct text subscription = text_of(VOLUME_SUBSCRIPTION);
     struct chat_process *process = &proxy.process;
     struct error error;
 
     process_open(process);
     process_listen(process, &proxy.servers, servers, "SERVERS_PORT", 5557);
     process_require(process, zmq_socket_send(&proxy.servers, &subscribe_to_all, 1, &error), &error);
-    process_require(process, zmq_socket_send(&proxy.servers, &subscribe_to_notes, 1, &error), &error);
+    process_require(process, zmq_socket_send(&proxy.servers, &subscription, 1, &error), &error);
     process_listen(process, &proxy.clients, clients, "CLIENTS_PORT", 5558);
     process_run(process);
     return EXIT_SUCCESS;

@@ -13,14 +13,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define REIGN_PATH "%s/reign-%" PRId64 /* takes the volume and the fence */
+#define EPOCH_PATH "%s/reign-%" PRId64 /* takes the volume and the epoch */
 #define RECORD_MAX 256                 /* bytes */
 
 /* The names of the symbolic links. The first STORE_FILES of them correspond to store_names. */
 static const char *const names[] = {"usuarios.json", "canais.json", "publicacoes.json", "mensagens.json",
                                     "dropped.json"};
 
-int64_t reign_number(const char *name)
+int64_t volume_epoch_of(const char *name)
 {
     struct text digits = text_of(name);
     int64_t number = 0;
@@ -41,24 +41,24 @@ static int result_of(const char *path, int reason, struct error *error)
     return 0;
 }
 
-/* Finds the last reign below `before`, or 0. With `needs_data`, skips the reigns that have no complete copy
+/* Finds the last epoch below `before`, or 0. With `needs_data`, skips the epochs that have no complete copy
  * of the files. ERROR_FILE. */
-static int find_last_reign(const char *volume, int64_t before, bool needs_data, int64_t *fence,
+static int find_last_epoch(const char *volume, int64_t before, bool needs_data, int64_t *epoch,
                            struct error *error)
 {
     DIR *folder = opendir(volume);
     const struct dirent *entry;
 
-    *fence = 0;
+    *epoch = 0;
     if (folder == NULL) {
         return result_of(volume, errno, error);
     }
     errno = 0;
     while ((entry = readdir(folder)) != NULL) {
-        int64_t number = reign_number(entry->d_name);
-        if (number > *fence && number < before &&
-            (!needs_data || access(PATH_OF(REIGN_PATH "/data", volume, number), F_OK) == 0)) {
-            *fence = number;
+        int64_t number = volume_epoch_of(entry->d_name);
+        if (number > *epoch && number < before &&
+            (!needs_data || access(PATH_OF(EPOCH_PATH "/data", volume, number), F_OK) == 0)) {
+            *epoch = number;
         }
         errno = 0;
     }
@@ -155,9 +155,9 @@ int lock_file_open(struct lock_file *file, const char *folder, const char *id,
 
 /* ---- reading the lock ---- */
 
-int lock_file_last(const struct lock_file *file, int64_t *fence, struct error *error)
+int lock_file_last(const struct lock_file *file, int64_t *epoch, struct error *error)
 {
-    int code = find_last_reign(file->folder, INT64_MAX, false, fence, error);
+    int code = find_last_epoch(file->folder, INT64_MAX, false, epoch, error);
 
     /* Check the identity after the listing, which may have been that of an empty mount point. */
     if (check_volume(file, error) != 0) {
@@ -167,15 +167,15 @@ int lock_file_last(const struct lock_file *file, int64_t *fence, struct error *e
 }
 
 /* This server owns the lock only if this process wrote it. An equal name is not enough. */
-static unsigned owner_of(const struct lock_file *file, struct text name, int64_t fence)
+static unsigned owner_of(const struct lock_file *file, struct text name, int64_t epoch)
 {
     unsigned owner = members_find(file->members, name);
-    bool is_namesake = owner == file->self && fence != file->fence;
+    bool is_namesake = owner == file->self && epoch != file->epoch;
 
     return owner == NO_SERVER || is_namesake ? OTHER_SERVER : owner;
 }
 
-/* Parses leader.lock. Its fence must be the one that `lock` has already, from the name of its folder. */
+/* Parses leader.lock. Its epoch must be the one that `lock` has already, from the name of its folder. */
 static bool parse_lock(struct lock_file *file, struct text bytes, struct lock *lock)
 {
     struct json_object object = {0};
@@ -185,11 +185,11 @@ static bool parse_lock(struct lock_file *file, struct text bytes, struct lock *l
         owner = json_object_get(&object, "owner");
     }
     bool valid = owner != NULL && owner->kind == JSON_STRING &&
-                 json_object_int(&object, "fence", lock->fence, lock->fence, &lock->fence) &&
+                 json_object_int(&object, "fence", lock->epoch, lock->epoch, &lock->epoch) &&
                  json_object_int(&object, "beat", 0, EPOCH_MAX, &lock->beat);
 
     if (valid) {
-        lock->owner = owner_of(file, owner->text, lock->fence);
+        lock->owner = owner_of(file, owner->text, lock->epoch);
         text_copy(file->owner, sizeof file->owner, owner->text);
         text_make_printable(file->owner);
     }
@@ -203,11 +203,11 @@ int lock_file_read(struct lock_file *file, struct lock *lock, struct error *erro
     struct stat status;
 
     *lock = (struct lock){.owner = NO_SERVER};
-    int code = lock_file_last(file, &lock->fence, error);
-    if (code != 0 || lock->fence == 0) {
+    int code = lock_file_last(file, &lock->epoch, error);
+    if (code != 0 || lock->epoch == 0) {
         return code;
     }
-    const char *path = PATH_OF(REIGN_PATH "/leader.lock", file->folder, lock->fence);
+    const char *path = PATH_OF(EPOCH_PATH "/leader.lock", file->folder, lock->epoch);
     int reason = file_read(path, RECORD_MAX, &bytes);
     if (reason == 0 && stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
         reason = EINVAL; /* a pipe reads as empty */
@@ -226,14 +226,14 @@ int lock_file_read(struct lock_file *file, struct lock *lock, struct error *erro
 
 /* ---- writing the lock ---- */
 
-/* All records of a reign have the same length and differ only in digits. A torn read therefore still parses,
+/* All records of an epoch have the same length and differ only in digits. A torn read therefore still parses,
  * and counts as a renewal. Returns 0 or an errno. */
 static int write_record(const struct lock_file *file, int descriptor, const struct lock *lock)
 {
     char record[RECORD_MAX];
     int length = snprintf(record, sizeof record,
                           "{\"owner\":\"%.64s\",\"fence\":%lld,\"beat\":%10lld,\"renewed\":%13lld}\n",
-                          file->members->items[file->self].name, (long long)lock->fence,
+                          file->members->items[file->self].name, (long long)lock->epoch,
                           (long long)lock->beat, (long long)(clock_wall_us() / 1000));
     struct stat status;
     ssize_t written = pwrite(descriptor, record, (size_t)length, 0);
@@ -271,9 +271,9 @@ static int prepare_claim(const struct lock_file *file, const char *claim, const 
 }
 
 /* If another server claims the number first, that is not an error. */
-static int begin_reign(struct lock_file *file, const struct lock *wanted, struct error *error)
+static int begin_epoch(struct lock_file *file, const struct lock *wanted, struct error *error)
 {
-    const char *path = PATH_OF(REIGN_PATH, file->folder, wanted->fence);
+    const char *path = PATH_OF(EPOCH_PATH, file->folder, wanted->epoch);
     const char *claim = PATH_OF("%s/claim-%s", file->folder, uuid_new().text);
     int reason = prepare_claim(file, claim, wanted);
 
@@ -281,7 +281,7 @@ static int begin_reign(struct lock_file *file, const struct lock *wanted, struct
         reason = errno;
     }
     if (reason == 0) {
-        file->fence = wanted->fence;
+        file->epoch = wanted->epoch;
         /* The number must survive a power failure. */
         return result_of(file->folder, directory_flush(file->folder), error);
     }
@@ -308,7 +308,7 @@ static int renew(const struct lock_file *file, const char *path, const struct lo
 /* A missing file is not an error: the caller then reads that the lock is free. */
 static int renew_or_release(const struct lock_file *file, const struct lock *wanted, struct error *error)
 {
-    const char *path = PATH_OF(REIGN_PATH "/leader.lock", file->folder, file->fence);
+    const char *path = PATH_OF(EPOCH_PATH "/leader.lock", file->folder, file->epoch);
     int reason = 0;
 
     if (wanted->owner != NO_SERVER) {
@@ -324,10 +324,10 @@ int lock_file_swap(struct lock_file *file, const struct lock *found, const struc
 {
     int code;
 
-    if (wanted->fence > found->fence) {
+    if (wanted->epoch > found->epoch) {
         code = lock_file_read(file, holds, error);
         if (code == 0 && lock_equal(holds, found)) {
-            code = begin_reign(file, wanted, error);
+            code = begin_epoch(file, wanted, error);
         }
     } else {
         code = check_volume(file, error);
@@ -341,7 +341,7 @@ int lock_file_swap(struct lock_file *file, const struct lock *found, const struc
     return lock_file_read(file, holds, error);
 }
 
-/* ---- the files of a reign ---- */
+/* ---- the files of an epoch ---- */
 
 static int copy_if_present(const char *from, const char *to, struct error *error)
 {
@@ -355,19 +355,19 @@ static int copy_if_present(const char *from, const char *to, struct error *error
     return result_of(to, reason, error);
 }
 
-/* Copies the files of reign `source`, if that is not 0. The copy gets the name `data` only when it is
+/* Copies the files of epoch `source`, if that is not 0. The copy gets the name `data` only when it is
  * complete. */
-static int copy_reign(const char *volume, int64_t source, int64_t fence, struct error *error)
+static int copy_epoch(const char *volume, int64_t source, int64_t epoch, struct error *error)
 {
-    const char *fresh = PATH_OF(REIGN_PATH "/data.new", volume, fence);
-    const char *data = PATH_OF(REIGN_PATH "/data", volume, fence);
+    const char *fresh = PATH_OF(EPOCH_PATH "/data.new", volume, epoch);
+    const char *data = PATH_OF(EPOCH_PATH "/data", volume, epoch);
     int code = 0;
 
     if (mkdir(fresh, 0777) != 0) {
         return result_of(fresh, errno, error);
     }
     for (unsigned i = 0; source > 0 && i < COUNT_OF(names) && code == 0; i++) {
-        code = copy_if_present(PATH_OF(REIGN_PATH "/data/%s", volume, source, names[i]),
+        code = copy_if_present(PATH_OF(EPOCH_PATH "/data/%s", volume, source, names[i]),
                                PATH_OF("%s/%s", fresh, names[i]), error);
     }
     if (code != 0) {
@@ -379,12 +379,12 @@ static int copy_reign(const char *volume, int64_t source, int64_t fence, struct 
         reason = errno;
     }
     if (reason == 0) {
-        reason = directory_flush(PATH_OF(REIGN_PATH, volume, fence));
+        reason = directory_flush(PATH_OF(EPOCH_PATH, volume, epoch));
     }
     return result_of(data, reason, error);
 }
 
-/* Removes abandoned claims and the reigns before `source`. The next leader needs only our files or those of
+/* Removes abandoned claims and the epochs before `source`. The next leader needs only our files or those of
  * `source`. It also removes whatever this call fails to remove. */
 static void remove_old(const char *volume, int64_t source)
 {
@@ -395,7 +395,7 @@ static void remove_old(const char *volume, int64_t source)
         return;
     }
     while ((entry = readdir(folder)) != NULL) {
-        int64_t number = reign_number(entry->d_name);
+        int64_t number = volume_epoch_of(entry->d_name);
         bool is_claim = strncmp(entry->d_name, "claim-", strlen("claim-")) == 0;
         if (is_claim || (number > 0 && number < source)) {
             (void)directory_remove(PATH_OF("%s/%s", volume, entry->d_name), NULL);
@@ -404,21 +404,21 @@ static void remove_old(const char *volume, int64_t source)
     closedir(folder);
 }
 
-int reign_open(struct chat_store *store, const char *volume, int64_t fence, struct log *log,
-               struct chat *chat, struct error *error)
+int volume_open_epoch(struct chat_store *store, const char *volume, int64_t epoch, struct log *log,
+                      struct chat *chat, struct error *error)
 {
-    const char *path = PATH_OF(REIGN_PATH "/data", volume, fence);
+    const char *path = PATH_OF(EPOCH_PATH "/data", volume, epoch);
     int64_t source;
     struct error why;
-    int code = find_last_reign(volume, fence, true, &source, error);
+    int code = find_last_epoch(volume, epoch, true, &source, error);
 
     if (code != 0) {
         return code;
     }
-    code = copy_reign(volume, source, fence, error);
+    code = copy_epoch(volume, source, epoch, error);
     if (code == ERROR_FULL) {
         remove_old(volume, source); /* make room */
-        code = copy_reign(volume, source, fence, error);
+        code = copy_epoch(volume, source, epoch, error);
     }
     if (code != 0) {
         return code;
@@ -458,9 +458,9 @@ static int replace_link(const char *volume, const char *name, const char *target
     return 0;
 }
 
-int reign_show(const char *volume, int64_t fence, struct error *error)
+int volume_show_epoch(const char *volume, int64_t epoch, struct error *error)
 {
-    int reason = replace_link(volume, "current", PATH_OF("reign-%" PRId64, fence));
+    int reason = replace_link(volume, "current", PATH_OF("reign-%" PRId64, epoch));
 
     if (reason == 0) {
         reason = replace_link(volume, "leader.lock", "current/leader.lock");

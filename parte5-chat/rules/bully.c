@@ -14,7 +14,7 @@
  * effect. No time-out prevents it: that needs a majority (replication_sets.c, Paxos) or a shared lock
  * (lease.c).
  *
- * To break it: in begin_reign, leave the epoch as it is. The servers reject a successor with a used epoch, so
+ * To break it: in begin_epoch, leave the epoch as it is. The servers reject a successor with a used epoch, so
  * the service ends when the primary dies. */
 #include "parte5-chat/rules/bully.h"
 
@@ -27,9 +27,10 @@ void bully_init(struct bully *bully, const struct bully_options *options, uint64
     *bully = (struct bully){.options = *options, .epoch = options->epoch, .last_tick_ms = now_ms};
 }
 
+/* Without the reference server, no server has a new rank. */
 static uint64_t stronger_than(unsigned server)
 {
-    return SERVER_BIT(server) - 1;
+    return stronger_servers(server, 0);
 }
 
 static bool is_another(const struct bully *bully, unsigned server)
@@ -38,24 +39,25 @@ static bool is_another(const struct bully *bully, unsigned server)
            (bully->options.servers & SERVER_BIT(server));
 }
 
-static void send(struct coordinations *out, enum notice_type type, unsigned to, const struct bully *bully)
+static void send(struct coordinations *out, enum coordination_message_type type, unsigned to,
+                 const struct bully *bully)
 {
-    struct notice notice = {.type = type, .from = bully->options.self, .epoch = bully->epoch};
+    struct coordination_message message = {.type = type, .from = bully->options.self, .epoch = bully->epoch};
 
     INVARIANT(is_another(bully, to));
-    coordination_add(out, (struct coordination){.type = COORDINATION_SEND, .to = to, .notice = notice});
+    coordination_add(out, (struct coordination){.type = COORDINATION_SEND, .to = to, .message = message});
 }
 
-static void begin_reign(struct bully *bully, struct coordinations *out)
+static void begin_epoch(struct bully *bully, struct coordinations *out)
 {
-    INVARIANT(!bully->leading); /* a reign has one epoch */
+    INVARIANT(!bully->leading); /* a leader keeps its epoch */
     bully->epoch = (bully->epoch / EPOCHS_APART + 1) * EPOCHS_APART + bully->options.self;
     bully->leading = true;
     bully->electing = false;
     coordination_add(out, (struct coordination){.type = COORDINATION_LEAD, .epoch = bully->epoch});
 }
 
-static void end_reign(struct bully *bully, struct coordinations *out)
+static void step_down(struct bully *bully, struct coordinations *out)
 {
     if (bully->leading) {
         bully->leading = false;
@@ -74,36 +76,37 @@ static void begin_election(struct bully *bully, struct coordinations *out)
     bully->electing_ms = 0;
     for (unsigned server = 1; server < bully->options.self; server++) {
         if (stronger & SERVER_BIT(server)) {
-            send(out, NOTICE_ELECTION, server, bully);
+            send(out, MESSAGE_ELECTION, server, bully);
         }
     }
     if (stronger == 0) {
-        begin_reign(bully, out);
+        begin_epoch(bully, out);
     }
 }
 
 /* A stronger server answers the election of a weaker one, and starts an election itself. */
 static void hear_election(struct bully *bully, unsigned from, struct coordinations *out)
 {
-    send(out, NOTICE_ELECTION_OK, from, bully);
+    send(out, MESSAGE_ELECTION_OK, from, bully);
     if (bully->leading) {
-        send(out, NOTICE_COORDINATOR, from, bully);
+        send(out, MESSAGE_COORDINATOR, from, bully);
     } else if (!bully->electing && bully->reference_quiet_ms >= bully->options.timeout_ms) {
         begin_election(bully, out);
     }
 }
 
 /* Of two leaders, the one with the later epoch wins. */
-static void hear_coordinator(struct bully *bully, const struct notice *notice, struct coordinations *out)
+static void hear_coordinator(struct bully *bully, const struct coordination_message *message,
+                             struct coordinations *out)
 {
-    if (notice->epoch < bully->epoch || !epoch_is_credible(bully->epoch, notice->epoch) ||
-        !is_another(bully, notice->from)) {
+    if (message->epoch < bully->epoch || !epoch_is_credible(bully->epoch, message->epoch) ||
+        !is_another(bully, message->from)) {
         return;
     }
-    bully->epoch = notice->epoch;
-    bully->coordinator = notice->from;
+    bully->epoch = message->epoch;
+    bully->coordinator = message->from;
     bully->coordinator_quiet_ms = 0;
-    end_reign(bully, out);
+    step_down(bully, out);
 }
 
 /* The server that began the later epoch is alive, even if the last list lacks it. Otherwise a deposed leader
@@ -115,41 +118,42 @@ static void hear_deposed(struct bully *bully, int64_t epoch, struct coordination
         bully->epoch = epoch;
         bully->alive |= SERVER_BIT(epoch % EPOCHS_APART) & bully->options.servers;
     }
-    end_reign(bully, out);
+    step_down(bully, out);
 }
 
-void bully_hear(struct bully *bully, const struct notice *notice, uint64_t now_ms, struct coordinations *out)
+void bully_hear(struct bully *bully, const struct coordination_message *message, uint64_t now_ms,
+                struct coordinations *out)
 {
     int64_t known_epoch = bully->epoch;
 
     (void)now_ms;
-    switch (notice->type) {
-    case NOTICE_LIST:
-        bully->alive = notice->servers;
-        bully->swapped = notice->swapped;
+    switch (message->type) {
+    case MESSAGE_LIST:
+        bully->alive = message->servers;
+        bully->swapped = message->swapped;
         bully->reference_quiet_ms = 0;
         break;
-    case NOTICE_ELECTION:
-        if (notice->from > bully->options.self && is_another(bully, notice->from)) {
-            hear_election(bully, notice->from, out);
+    case MESSAGE_ELECTION:
+        if (message->from > bully->options.self && is_another(bully, message->from)) {
+            hear_election(bully, message->from, out);
         }
         break;
-    case NOTICE_ELECTION_OK:
-        if (notice->from < bully->options.self && is_another(bully, notice->from)) {
+    case MESSAGE_ELECTION_OK:
+        if (message->from < bully->options.self && is_another(bully, message->from)) {
             bully->answered = true;
             bully->electing_ms = 0;
         }
         break;
-    case NOTICE_COORDINATOR:
-        hear_coordinator(bully, notice, out);
+    case MESSAGE_COORDINATOR:
+        hear_coordinator(bully, message, out);
         break;
-    case NOTICE_DEPOSED:
-        hear_deposed(bully, notice->epoch, out);
+    case MESSAGE_DEPOSED:
+        hear_deposed(bully, message->epoch, out);
         break;
-    default: /* NOTICE_LOCK is for lease.c */
+    default: /* MESSAGE_LOCK is for lease.c */
         break;
     }
-    INVARIANT(bully->epoch >= known_epoch); /* no notice makes a server forget an epoch */
+    INVARIANT(bully->epoch >= known_epoch); /* no message makes a server forget an epoch */
 }
 
 static void count_time(struct bully *bully, uint64_t now_ms)
@@ -173,11 +177,11 @@ static bool has_leader_among(const struct bully *bully, uint64_t servers)
 static void follow_reference(struct bully *bully, struct coordinations *out)
 {
     bool alive = bully->alive & SERVER_BIT(bully->options.self);
-    uint64_t stronger = stronger_than(bully->options.self) ^ bully->swapped;
+    uint64_t stronger = stronger_servers(bully->options.self, bully->swapped);
 
     bully->electing = false;
     if (alive && !(bully->alive & stronger) && !has_leader_among(bully, stronger)) {
-        begin_reign(bully, out);
+        begin_epoch(bully, out);
     }
 }
 
@@ -191,7 +195,7 @@ static void elect(struct bully *bully, struct coordinations *out)
     } else if (!bully->electing || (bully->answered && bully->electing_ms >= options->timeout_ms)) {
         begin_election(bully, out);
     } else if (!bully->answered && bully->electing_ms >= options->answer_ms) {
-        begin_reign(bully, out);
+        begin_epoch(bully, out);
     }
 }
 
@@ -217,5 +221,5 @@ bool bully_may_serve(const struct bully *bully, uint64_t now_ms)
 void bully_leave(struct bully *bully, uint64_t now_ms, struct coordinations *out)
 {
     (void)now_ms;
-    end_reign(bully, out);
+    step_down(bully, out);
 }

@@ -19,7 +19,7 @@ struct bully {
     uint64_t last_tick_ms;
 
     uint64_t alive;   /* the reference server's last list, and any server that has deposed this one since */
-    uint64_t swapped; /* of that list; see struct notice */
+    uint64_t swapped; /* of that list; see stronger_servers */
     uint64_t reference_quiet_ms;
 
     unsigned coordinator; /* the last announced leader, or NO_SERVER */
@@ -31,8 +31,9 @@ struct bully {
 
 void bully_init(struct bully *bully, const struct bully_options *options, uint64_t now_ms);
 
-/* Handles a notice and appends the resulting actions to `out`. */
-void bully_hear(struct bully *bully, const struct notice *notice, uint64_t now_ms, struct coordinations *out);
+/* Handles a message and appends the resulting actions to `out`. */
+void bully_hear(struct bully *bully, const struct coordination_message *message, uint64_t now_ms,
+                struct coordinations *out);
 
 /* `now_ms` comes from a monotonic clock. */
 void bully_tick(struct bully *bully, uint64_t now_ms, struct coordinations *out);

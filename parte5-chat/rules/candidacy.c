@@ -2,7 +2,7 @@
  *
  * The rule: one that passes three tests, in this order. It is able to serve (fitness.c). It has won the
  * election (bully.c). It has taken over, and enough servers follow it (replication.c). candidacy_stage says
- * how far a server has come. The real server and the simulation ask only this function.
+ * how far a server has come. It *may serve* from the second test on, and accepts writes after the third.
  *
  * It guarantees: a server that fails the first test does not keep another from passing the second. */
 #include "parte5-chat/rules/candidacy.h"
@@ -40,21 +40,20 @@ void candidacy_tick(struct candidacy *candidacy, struct fitness_links links, uin
 
     /* A stronger live server may be leading, and cannot tell this one that it has dropped it. */
     if (candidacy->fitness.verdict == FITNESS_NO_PRIMARY) {
-        replication->in_sync = false;
-        replication->since_ms = now_ms;
+        replication_stop_vouching(replication, now_ms);
     }
     /* The empty list keeps this server from starting an election. */
     if (candidacy_stage(candidacy, now_ms) == CANDIDACY_WITHDRAWN) {
         bully_leave(&candidacy->bully, now_ms, out);
-        bully_hear(&candidacy->bully, &(struct notice){.type = NOTICE_LIST}, now_ms, out);
+        bully_hear(&candidacy->bully, &(struct coordination_message){.type = MESSAGE_LIST}, now_ms, out);
     }
     bully_tick(&candidacy->bully, now_ms, out);
 }
 
-void candidacy_hear(struct candidacy *candidacy, const struct notice *notice, uint64_t now_ms,
+void candidacy_hear(struct candidacy *candidacy, const struct coordination_message *message, uint64_t now_ms,
                     struct coordinations *out)
 {
-    if (fitness_hear(&candidacy->fitness, notice)) {
-        bully_hear(&candidacy->bully, notice, now_ms, out);
+    if (fitness_hear(&candidacy->fitness, message)) {
+        bully_hear(&candidacy->bully, message, now_ms, out);
     }
 }

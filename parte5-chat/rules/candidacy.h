@@ -27,7 +27,7 @@ enum candidacy_stage candidacy_stage(const struct candidacy *candidacy, uint64_t
 void candidacy_tick(struct candidacy *candidacy, struct fitness_links links, uint64_t now_ms,
                     struct coordinations *out);
 
-void candidacy_hear(struct candidacy *candidacy, const struct notice *notice, uint64_t now_ms,
+void candidacy_hear(struct candidacy *candidacy, const struct coordination_message *message, uint64_t now_ms,
                     struct coordinations *out);
 
 #endif

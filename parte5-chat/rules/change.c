@@ -24,7 +24,7 @@ const char *change_type_name(enum change_type type)
         return "publish";
     case CHANGE_MESSAGE:
         return "message";
-    case CHANGE_REIGN:
+    case CHANGE_IN_SYNC_SET:
     case CHANGE_TYPE_COUNT:
         break;
     }

@@ -1,6 +1,6 @@
 /* A change is one write, as the servers store and replicate it.
  *
- * It is immutable and reference-counted: the state, the notes to backups and the store share one copy. */
+ * It is immutable and reference-counted: the state, the messages to backups and the store share one copy. */
 #ifndef ORDEM_CHANGE_H
 #define ORDEM_CHANGE_H
 
@@ -8,7 +8,7 @@
 
 #define CHANGE_NO_SEQ 0 /* sequence numbers start at 1 */
 
-/* To add a write, put it before CHANGE_REIGN. The compiler then names each place that must know it. */
+/* To add a write, put it before CHANGE_IN_SYNC_SET. The compiler then names each place that must know it. */
 enum change_type {
     CHANGE_REGISTER,
     CHANGE_LOGIN,
@@ -17,19 +17,19 @@ enum change_type {
     CHANGE_LEAVE,
     CHANGE_PUBLISH,
     CHANGE_MESSAGE,
-    CHANGE_REIGN, /* from the primary: the new set of in-sync servers */
+    CHANGE_IN_SYNC_SET, /* from the primary: the new set of in-sync servers */
     CHANGE_TYPE_COUNT
 };
 
 struct change {
     unsigned references;
     enum change_type type;
-    struct text request_id; /* a UUID, the same in every retry; CHANGE_REIGN has none */
+    struct text request_id; /* a UUID, the same in every retry; CHANGE_IN_SYNC_SET has none */
     struct text user;       /* the sender; optional for CHANGE_CHANNEL */
     struct text target;     /* the channel or the receiver; in the first change, the chat's id */
-    struct text body;       /* the text; CHANGE_REGISTER: the password hash; CHANGE_REIGN: server names */
-    int64_t timestamp_ms;   /* since 1970, by the primary's clock; no rule reads it */
-    int64_t clock;          /* the primary's Lamport time */
+    struct text body;     /* the text; CHANGE_REGISTER: the password hash; CHANGE_IN_SYNC_SET: server names */
+    int64_t timestamp_ms; /* since 1970, by the primary's clock; no rule reads it */
+    int64_t clock;        /* the primary's Lamport time */
 
     int64_t seq;   /* its position in the log, or CHANGE_NO_SEQ */
     int64_t epoch; /* the epoch of the primary that numbered it */

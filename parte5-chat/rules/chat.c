@@ -120,7 +120,7 @@ static int check_texts(const struct change *change, struct error *error)
 
 int chat_check(const struct chat *chat, const struct change *change, struct error *error)
 {
-    if (change->type == CHANGE_REIGN) {
+    if (change->type == CHANGE_IN_SYNC_SET) {
         return 0;
     }
     int code = check_texts(change, error);
@@ -138,7 +138,7 @@ int chat_check(const struct chat *chat, const struct change *change, struct erro
     case CHANGE_PUBLISH:
     case CHANGE_MESSAGE:
         return check_parties(chat, change, error);
-    case CHANGE_REIGN:
+    case CHANGE_IN_SYNC_SET:
     case CHANGE_TYPE_COUNT:
         break;
     }
@@ -183,7 +183,7 @@ static void take_effect(struct chat *chat, struct change *change)
         break;
     case CHANGE_SUBSCRIBE: /* the proxy keeps the subscriptions */
     case CHANGE_LEAVE:
-    case CHANGE_REIGN:
+    case CHANGE_IN_SYNC_SET:
     case CHANGE_TYPE_COUNT:
         break;
     }
@@ -196,8 +196,8 @@ void chat_apply(struct chat *chat, struct change *change)
     /* The log has no gap, so equal logs give equal states. */
     INVARIANT(change->seq == chat_last_seq(chat) + 1);
     change_list_add(&chat->changes, change);
-    if (change->type == CHANGE_REIGN) {
-        chat->reign = change;
+    if (change->type == CHANGE_IN_SYNC_SET) {
+        chat->last_set = change;
     } else if (valid) {
         recent_add(&chat->requests, change->request_id, change->seq);
         take_effect(chat, change);

@@ -24,7 +24,7 @@ struct chat_topic {
 /* A zeroed chat is empty. */
 struct chat {
     struct change_list changes;          /* the log, in sequence */
-    const struct change *reign;          /* the last CHANGE_REIGN in the log, or NULL */
+    const struct change *last_set;       /* the last CHANGE_IN_SYNC_SET in the log, or NULL */
     struct chat_topic *users, *channels; /* uthash tables by name, in order of creation; owned */
     struct recent requests;              /* maps recent request ids to seq */
 };

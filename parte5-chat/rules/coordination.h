@@ -1,4 +1,4 @@
-/* The inputs (notices) and outputs (actions) of the two rules that choose a leader, bully.c and lease.c.
+/* The messages and actions of the two rules that choose a leader, bully.c and lease.c.
  *
  * Servers are numbered from 1 to SERVERS_MAX by their positions in SERVERS, which are also their first
  * ranks. */
@@ -17,14 +17,14 @@
 /* Sets of servers are bit masks. */
 #define SERVER_BIT(server) (UINT64_C(1) << (server))
 
-/* An epoch numbers a reign, the term of one leader. Epochs grow, and no two servers use the same one. With a
- * lease, the epoch is the fencing number. With elections, epoch % EPOCHS_APART is the leader's number. */
+/* An epoch is the time in which one server leads, and its number. Epochs grow, and no two servers use the
+ * same one. With elections, epoch % EPOCHS_APART is the leader's number. */
 #define EPOCHS_APART   (SERVERS_MAX + 1)
-#define EPOCH_MAX      (INT64_C(1) << 62) /* far beyond any real count of reigns */
+#define EPOCH_MAX      (INT64_C(1) << 62) /* far beyond any real count of epochs */
 #define EPOCH_JUMP_MAX (INT64_C(1000000) * EPOCHS_APART)
 
-/* Rejects an epoch more than a million reigns above `known`. Epochs never go back, so one near EPOCH_MAX
- * would prevent all later reigns. A server that knows no epoch yet must accept a larger jump. */
+/* Rejects an epoch more than a million elections above `known`. Epochs never go back, so one near EPOCH_MAX
+ * would prevent all later elections. A server that knows no epoch yet must accept a larger jump. */
 static inline bool epoch_is_credible(int64_t known, int64_t claimed)
 {
     if (known == 0) {
@@ -37,42 +37,52 @@ static inline bool epoch_is_credible(int64_t known, int64_t claimed)
  * silent. */
 #define TICK_MAX_MS 100
 
-enum notice_type {
-    NOTICE_LIST,        /* from the reference server: the live servers */
-    NOTICE_ELECTION,    /* a weaker server holds an election */
-    NOTICE_ELECTION_OK, /* a stronger server answers the election */
-    NOTICE_COORDINATOR, /* the sender leads */
-    NOTICE_DEPOSED,     /* from the replication: a higher epoch exists */
-    NOTICE_LOCK,        /* from the volume: the content of leader.lock */
+enum coordination_message_type {
+    MESSAGE_LIST,        /* from the reference server: the live servers */
+    MESSAGE_ELECTION,    /* a weaker server holds an election */
+    MESSAGE_ELECTION_OK, /* a stronger server answers the election */
+    MESSAGE_COORDINATOR, /* the sender leads */
+    MESSAGE_DEPOSED,     /* from the replication: a higher epoch exists */
+    MESSAGE_LOCK,        /* from the volume: the content of leader.lock */
 };
 
 /* The content of leader.lock. */
 struct lock {
     unsigned owner; /* NO_SERVER: there is no such file yet, or its owner has left */
-    int64_t fence;  /* the fencing number, which only grows */
+    int64_t epoch;  /* the owner's; the file calls it `fence` */
     int64_t beat;   /* grows with every renewal */
 };
 
 static inline bool lock_equal(const struct lock *a, const struct lock *b)
 {
-    return a->owner == b->owner && a->fence == b->fence && a->beat == b->beat;
+    return a->owner == b->owner && a->epoch == b->epoch && a->beat == b->beat;
 }
 
-struct notice {
-    enum notice_type type;
+struct coordination_message {
+    enum coordination_message_type type;
     unsigned from;
-    int64_t epoch;    /* NOTICE_COORDINATOR: the sender's epoch; NOTICE_DEPOSED: the higher epoch */
-    uint64_t servers; /* NOTICE_LIST: the set of live servers */
-    uint64_t
-        swapped; /* NOTICE_LIST: those whose ranks compare to the receiver's otherwise than their numbers */
-    struct lock lock;    /* NOTICE_LOCK: the content of the file */
-    uint64_t timeout_ms; /* NOTICE_LIST: all on the list were alive within this time; 0 if that is unknown */
+    int64_t epoch;       /* MESSAGE_COORDINATOR: the sender's epoch; MESSAGE_DEPOSED: the higher epoch */
+    uint64_t servers;    /* MESSAGE_LIST: the set of live servers */
+    uint64_t swapped;    /* MESSAGE_LIST: see stronger_servers */
+    struct lock lock;    /* MESSAGE_LOCK: the content of the file */
+    uint64_t timeout_ms; /* MESSAGE_LIST: all on the list were alive within this time; 0 if that is unknown */
 };
 
+/* Returns the servers with a lower rank than `self`. At first, these are the ones with a lower number. A
+ * server that returns with a new rank changes places with others, and `swapped` has those that have changed
+ * places with `self`. Example: server1 returns with rank 4. Then server3's `swapped` is {1}, and its result
+ * is {2}. */
+static inline uint64_t stronger_servers(unsigned self, uint64_t swapped)
+{
+    uint64_t lower_numbers = SERVER_BIT(self) - 1;
+
+    return lower_numbers ^ swapped;
+}
+
 enum coordination_type {
-    COORDINATION_SEND,      /* send `notice` to server `to` */
-    COORDINATION_READ_LOCK, /* read leader.lock; answer with NOTICE_LOCK */
-    COORDINATION_SWAP_LOCK, /* atomically replace `found` by `wanted`; answer with NOTICE_LOCK */
+    COORDINATION_SEND,      /* send `message` to server `to` */
+    COORDINATION_READ_LOCK, /* read leader.lock; answer with MESSAGE_LOCK */
+    COORDINATION_SWAP_LOCK, /* atomically replace `found` by `wanted`; answer with MESSAGE_LOCK */
     COORDINATION_LEAD,      /* take over with the unique `epoch` */
     COORDINATION_STEP_DOWN, /* stop taking writes */
 };
@@ -80,7 +90,7 @@ enum coordination_type {
 struct coordination {
     enum coordination_type type;
     unsigned to;
-    struct notice notice;
+    struct coordination_message message;
     struct lock found, wanted;
     int64_t epoch;
 };

@@ -30,15 +30,15 @@ bool fitness_may_answer(const struct fitness *fitness)
     return !is_cut_off(fitness->verdict);
 }
 
-bool fitness_hear(struct fitness *fitness, const struct notice *notice)
+bool fitness_hear(struct fitness *fitness, const struct coordination_message *message)
 {
-    if (notice->type == NOTICE_LIST) {
-        fitness->alive = notice->servers;
-        fitness->stronger = (SERVER_BIT(fitness->options.self) - 1) ^ notice->swapped;
-        fitness->list_timeout_ms = notice->timeout_ms > 0 ? notice->timeout_ms : UNKNOWN_LIST_TIMEOUT_MS;
+    if (message->type == MESSAGE_LIST) {
+        fitness->alive = message->servers;
+        fitness->stronger = stronger_servers(fitness->options.self, message->swapped);
+        fitness->list_timeout_ms = message->timeout_ms > 0 ? message->timeout_ms : UNKNOWN_LIST_TIMEOUT_MS;
         fitness->list_age_ms = 0;
     }
-    return fitness_may_lead(fitness) || notice->type != NOTICE_ELECTION;
+    return fitness_may_lead(fitness) || message->type != MESSAGE_ELECTION;
 }
 
 static enum fitness_verdict judge_links(const struct fitness *fitness, const struct fitness_links *links)

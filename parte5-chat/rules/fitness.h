@@ -40,8 +40,8 @@ struct fitness {
     uint64_t last_tick_ms;
 };
 
-/* Reads a notice. Returns false if the election must not get it. */
-bool fitness_hear(struct fitness *fitness, const struct notice *notice);
+/* Reads a message. Returns false if the election must not get it. */
+bool fitness_hear(struct fitness *fitness, const struct coordination_message *message);
 
 /* Updates `verdict`. `now_ms` comes from a monotonic clock. */
 void fitness_tick(struct fitness *fitness, const struct fitness_links *links, uint64_t now_ms);

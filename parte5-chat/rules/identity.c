@@ -14,7 +14,7 @@ struct text identity_of(const struct chat *chat)
 {
     for (size_t i = 0; i < chat->changes.count; i++) {
         const struct change *change = chat->changes.items[i];
-        struct text id = change->type == CHANGE_REIGN ? change->target : change->request_id;
+        struct text id = change->type == CHANGE_IN_SYNC_SET ? change->target : change->request_id;
         if (uuid_is_valid(id)) {
             return id;
         }

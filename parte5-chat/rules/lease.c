@@ -2,8 +2,8 @@
  *
  * The rule: the leader holds a lease, leader.lock on the shared volume, and renews it. It stops serving if a
  * renewal is late. Only afterwards may another server take the lease (Gray and Cheriton 1989). A leader can
- * be paused between checking its clock and writing. So each owner gets the next fencing number, and the
- * volume rejects writes with an older one.
+ * be paused between checking its clock and writing. So each owner begins the next epoch, and the volume
+ * rejects writes of an earlier one: the epoch is a *fencing token*.
  *
  * It guarantees: at most one server may serve at any instant. Even with wrong clocks, no write of an earlier
  * leader counts after a later one has begun.
@@ -15,8 +15,8 @@
  * It does not guarantee service: there is no leader while the volume is gone, or for one lease after a crash.
  *
  * To break it: in lease_may_serve, return lease->leading. A leader that wakes late then serves beside its
- * successor until its next tick, and only the fence protects the files. To disable the fence too, return true
- * in lease_admits (for the real server: in holds_fence of server_shared.c). */
+ * successor until its next tick, and only the fencing protects the files. To disable that too, return true
+ * in lease_admits (for the real server: in owns_epoch of server_shared.c). */
 #include "parte5-chat/rules/lease.h"
 
 #include "common/invariant.h"
@@ -39,9 +39,9 @@ static void ask_to_read(struct lease *lease, uint64_t now_ms, struct coordinatio
 static void ask_to_swap(struct lease *lease, struct lock wanted, uint64_t now_ms, struct coordinations *out)
 {
     INVARIANT(lease->asked == LEASE_NOTHING);
-    INVARIANT(wanted.fence >= lease->lock.fence); /* the fence never decreases */
-    /* A fence has one owner. */
-    INVARIANT(wanted.fence > lease->lock.fence || lease->lock.owner == lease->options.self);
+    INVARIANT(wanted.epoch >= lease->lock.epoch); /* the epoch never decreases */
+    /* An epoch has one owner. */
+    INVARIANT(wanted.epoch > lease->lock.epoch || lease->lock.owner == lease->options.self);
     lease->asked = LEASE_SWAP;
     lease->asked_ms = now_ms;
     lease->wanted = wanted;
@@ -50,14 +50,14 @@ static void ask_to_swap(struct lease *lease, struct lock wanted, uint64_t now_ms
                                                 .wanted = wanted});
 }
 
-static void begin_reign(struct lease *lease, struct coordinations *out)
+static void begin_epoch(struct lease *lease, struct coordinations *out)
 {
     INVARIANT(!lease->leading && lease->lock.owner == lease->options.self);
     lease->leading = true;
-    coordination_add(out, (struct coordination){.type = COORDINATION_LEAD, .epoch = lease->lock.fence});
+    coordination_add(out, (struct coordination){.type = COORDINATION_LEAD, .epoch = lease->lock.epoch});
 }
 
-static void end_reign(struct lease *lease, struct coordinations *out)
+static void step_down(struct lease *lease, struct coordinations *out)
 {
     if (lease->leading) {
         lease->leading = false;
@@ -72,8 +72,7 @@ static uint64_t patience_ms(const struct lease_options *options)
     return options->lease_ms * (MILLION + options->drift_ppm) / (MILLION - options->drift_ppm) + 2;
 }
 
-/* A renewal counts from the moment of its request, and a late one is void. An ended reign never resumes: the
- * next one needs a new fence. */
+/* A renewal counts from the moment of its request, and a late one is void. An ended epoch never resumes. */
 static void hear_swapped(struct lease *lease, uint64_t now_ms, struct coordinations *out)
 {
     bool taken = !lease->leading && lease->wanted.owner == lease->options.self;
@@ -81,11 +80,11 @@ static void hear_swapped(struct lease *lease, uint64_t now_ms, struct coordinati
 
     if (taken && lease->wanted.beat == 0 && now_ms < valid_until_ms) {
         lease->valid_until_ms = valid_until_ms;
-        begin_reign(lease, out);
+        begin_epoch(lease, out);
     } else if (lease->leading && now_ms < lease->valid_until_ms) {
         lease->valid_until_ms = valid_until_ms;
     } else {
-        end_reign(lease, out);
+        step_down(lease, out);
     }
 }
 
@@ -102,23 +101,24 @@ static void hear_lock(struct lease *lease, const struct lock *lock, uint64_t now
     }
     if (asked == LEASE_SWAP && lock_equal(lock, &lease->wanted)) {
         hear_swapped(lease, now_ms, out);
-    } else if (lock->owner != lease->options.self || lock->fence != lease->wanted.fence) {
-        end_reign(lease, out);
+    } else if (lock->owner != lease->options.self || lock->epoch != lease->wanted.epoch) {
+        step_down(lease, out);
     }
 }
 
-void lease_hear(struct lease *lease, const struct notice *notice, uint64_t now_ms, struct coordinations *out)
+void lease_hear(struct lease *lease, const struct coordination_message *message, uint64_t now_ms,
+                struct coordinations *out)
 {
-    switch (notice->type) {
-    case NOTICE_LOCK:
+    switch (message->type) {
+    case MESSAGE_LOCK:
         if (lease->asked != LEASE_NOTHING) {
-            hear_lock(lease, &notice->lock, now_ms, out);
+            hear_lock(lease, &message->lock, now_ms, out);
         }
         break;
-    case NOTICE_DEPOSED:
-        end_reign(lease, out);
+    case MESSAGE_DEPOSED:
+        step_down(lease, out);
         break;
-    default: /* the other notices are for bully.c */
+    default: /* the other messages are for bully.c */
         break;
     }
 }
@@ -127,7 +127,7 @@ void lease_hear(struct lease *lease, const struct notice *notice, uint64_t now_m
 static void renew(struct lease *lease, uint64_t now_ms, struct coordinations *out)
 {
     if (now_ms >= lease->valid_until_ms) {
-        end_reign(lease, out);
+        step_down(lease, out);
     } else if (lease->asked == LEASE_NOTHING && now_ms - lease->asked_ms >= lease->options.lease_ms / 3) {
         struct lock wanted = lease->lock;
         wanted.beat++;
@@ -143,8 +143,8 @@ static void watch(struct lease *lease, uint64_t now_ms, struct coordinations *ou
     if (lease->asked != LEASE_NOTHING) {
         return;
     }
-    if (lease->seen && free && lease->lock.fence < EPOCH_MAX) {
-        ask_to_swap(lease, (struct lock){lease->options.self, lease->lock.fence + 1, 0}, now_ms, out);
+    if (lease->seen && free && lease->lock.epoch < EPOCH_MAX) {
+        ask_to_swap(lease, (struct lock){lease->options.self, lease->lock.epoch + 1, 0}, now_ms, out);
     } else {
         ask_to_read(lease, now_ms, out);
     }
@@ -169,17 +169,17 @@ bool lease_may_serve(const struct lease *lease, uint64_t now_ms)
 void lease_leave(struct lease *lease, uint64_t now_ms, struct coordinations *out)
 {
     if (lease->leading && lease->asked == LEASE_NOTHING) {
-        end_reign(lease, out);
-        ask_to_swap(lease, (struct lock){NO_SERVER, lease->lock.fence, lease->lock.beat + 1}, now_ms, out);
+        step_down(lease, out);
+        ask_to_swap(lease, (struct lock){NO_SERVER, lease->lock.epoch, lease->lock.beat + 1}, now_ms, out);
     }
-    end_reign(lease, out);
+    step_down(lease, out);
 }
 
-bool lease_admits(int64_t *highest, int64_t fence)
+bool lease_admits(int64_t *highest, int64_t epoch)
 {
-    if (fence < *highest) {
+    if (epoch < *highest) {
         return false;
     }
-    *highest = fence;
+    *highest = epoch;
     return true;
 }

@@ -29,8 +29,9 @@ struct lease {
 
 void lease_init(struct lease *lease, const struct lease_options *options, uint64_t now_ms);
 
-/* Handles a notice and appends the resulting actions to `out`. */
-void lease_hear(struct lease *lease, const struct notice *notice, uint64_t now_ms, struct coordinations *out);
+/* Handles a message and appends the resulting actions to `out`. */
+void lease_hear(struct lease *lease, const struct coordination_message *message, uint64_t now_ms,
+                struct coordinations *out);
 
 /* `now_ms` comes from a monotonic clock that also runs while the machine is suspended (CLOCK_BOOTTIME). */
 void lease_tick(struct lease *lease, uint64_t now_ms, struct coordinations *out);
@@ -41,8 +42,8 @@ bool lease_may_serve(const struct lease *lease, uint64_t now_ms);
 /* Steps down, because this server is about to stop. */
 void lease_leave(struct lease *lease, uint64_t now_ms, struct coordinations *out);
 
-/* The volume's check: returns true if it accepts a write with `fence`. `*highest` is the highest fence so
+/* The volume's check: returns true if it accepts a write with `epoch`. `*highest` is the highest epoch so
  * far. */
-bool lease_admits(int64_t *highest, int64_t fence);
+bool lease_admits(int64_t *highest, int64_t epoch);
 
 #endif

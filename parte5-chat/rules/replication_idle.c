@@ -1,9 +1,9 @@
 /* The question: an idle primary must not append to its log (replication_partition.c). Where does it record
  * which servers are in sync?
  *
- * The rule: beside the log. The primary stores this *idle set* with its epoch, and its notes carry it. Every
- * server stores the latest one that it receives. The idle set counts as the last in-sync set until the log
- * reaches its epoch. It plays no part when logs are compared.
+ * The rule: beside the log. The primary stores this *idle set* with its epoch, and its messages carry it.
+ * Every server stores the latest one that it receives. The idle set counts as the last in-sync set until the
+ * log reaches its epoch. It plays no part when logs are compared.
  *
  * It guarantees: servers may stop and start while no client writes, and the chat continues as if the log had
  * each new set. Yet an epoch without writes never displaces a log.
@@ -26,10 +26,10 @@ static unsigned find_server(const struct replication *replication, struct text n
 }
 
 /* If the log has no set (a new chat, or data of an earlier version), any server may have been in sync. */
-uint64_t replication_set_of(const struct replication *replication, const struct change *reign,
+uint64_t replication_set_of(const struct replication *replication, const struct change *set_change,
                             struct buffer *unknown)
 {
-    struct text set = reign != NULL ? reign->body : (struct text){0};
+    struct text set = set_change != NULL ? set_change->body : (struct text){0};
     uint64_t servers = 0;
 
     if (set.length == 0 || !uses_in_sync_sets(replication)) {
@@ -75,15 +75,15 @@ uint64_t replication_idle_servers(const struct replication *replication)
  * position is harmless: it is that of a primary that died with its first write. */
 bool replication_idle_set_follows_log(const struct replication *replication)
 {
-    const struct change *reign = replication->chat->reign;
+    const struct change *set_change = replication->chat->last_set;
 
     return replication_idle_servers(replication) != 0 &&
-           replication->idle_set.seq >= (reign != NULL ? reign->seq : CHANGE_NO_SEQ);
+           replication->idle_set.seq >= (set_change != NULL ? set_change->seq : CHANGE_NO_SEQ);
 }
 
 /* ---- storing a set ---- */
 
-/* Within one epoch the set only grows, so the order in which notes arrive does not matter. */
+/* Within one epoch the set only grows, so the order in which messages arrive does not matter. */
 static void adopt(struct replication *replication, struct idle_set set, struct replication_actions *out)
 {
     struct idle_set *known = &replication->idle_set;
@@ -96,7 +96,7 @@ static void adopt(struct replication *replication, struct idle_set set, struct r
     *known = (struct idle_set){set.epoch, set.seq, set.servers | known_servers};
     replication_add_names(replication, known->servers, ",", &names);
     struct change *change = change_new(&(struct change){
-        .type = CHANGE_REIGN, .body = buffer_text(&names), .seq = set.seq, .epoch = set.epoch});
+        .type = CHANGE_IN_SYNC_SET, .body = buffer_text(&names), .seq = set.seq, .epoch = set.epoch});
     replication_add(out, REPLICATION_IDLE_SET, change);
     change_unref(change);
     buffer_free(&names);
@@ -106,31 +106,31 @@ void replication_store_idle_set(struct replication *replication, uint64_t server
                                 struct replication_actions *out)
 {
     if (replication->older_peers != 0) {
-        servers = replication_set_of(replication, replication->chat->reign, NULL) |
+        servers = replication_set_of(replication, replication->chat->last_set, NULL) |
                   replication_idle_servers(replication);
     }
     adopt(replication, (struct idle_set){replication->epoch, chat_last_seq(replication->chat) + 1, servers},
           out);
 }
 
-void replication_hear_idle_set(struct replication *replication, const struct replication_note *note,
+void replication_hear_idle_set(struct replication *replication, const struct replication_message *message,
                                struct replication_actions *out)
 {
-    struct idle_set set = note->idle_set;
+    struct idle_set set = message->idle_set;
 
     if (!uses_in_sync_sets(replication) ||
-        (note->type != NOTE_ASK && note->type != NOTE_ANSWER && note->type != NOTE_PING)) {
+        (message->type != MESSAGE_ASK && message->type != MESSAGE_ANSWER && message->type != MESSAGE_PING)) {
         return;
     }
-    if (note->stores_idle_sets) {
-        replication->older_peers &= ~SERVER_BIT(note->from);
+    if (message->stores_idle_sets) {
+        replication->older_peers &= ~SERVER_BIT(message->from);
         set.servers &= replication_servers(replication);
-        if (set.epoch <= note->epoch) {
+        if (set.epoch <= message->epoch) {
             adopt(replication, set, out);
         }
         return;
     }
-    replication->older_peers |= SERVER_BIT(note->from);
+    replication->older_peers |= SERVER_BIT(message->from);
     /* That peer relies on the log's set, so the idle set must include it again. */
     if (replication_idle_servers(replication) != 0) {
         replication_store_idle_set(replication, 0, out);

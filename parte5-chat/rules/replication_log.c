@@ -7,23 +7,24 @@
 
 /* ---- sending changes ---- */
 
-bool replication_answer_fetch(struct replication *replication, const struct replication_note *fetch,
+bool replication_answer_fetch(struct replication *replication, const struct replication_message *fetch,
                               struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
     size_t most =
         replication->options.fetch_max > 0 ? replication->options.fetch_max : REPLICATION_CHANGES_MAX;
     bool has_change = chat_has(replication->chat, fetch->seq, fetch->last_epoch);
-    struct replication_note *note = replication_send(replication, fetch->from, NOTE_CHANGES, out);
+    struct changes_fields *changes =
+        &replication_send(replication, fetch->from, MESSAGE_CHANGES, out)->changes;
 
-    note->whole = !has_change;
+    changes->from_start = !has_change;
     if (has_change) {
-        note->after_seq = fetch->seq;
-        note->after_epoch = fetch->last_epoch;
+        changes->after_seq = fetch->seq;
+        changes->after_epoch = fetch->last_epoch;
     }
-    for (size_t i = change_list_below(all, note->after_seq + 1); i < all->count && note->changes.count < most;
-         i++) {
-        change_list_add(&note->changes, all->items[i]);
+    for (size_t i = change_list_below(all, changes->after_seq + 1);
+         i < all->count && changes->list.count < most; i++) {
+        change_list_add(&changes->list, all->items[i]);
     }
     return has_change;
 }
@@ -33,50 +34,53 @@ bool replication_answer_fetch(struct replication *replication, const struct repl
 /* Returns the end of this log, or the midpoint of the search. */
 static int64_t seq_to_ask(const struct replication *replication)
 {
-    if (replication->disputed == 0) {
+    const struct log_search *search = &replication->search;
+
+    if (search->disputed == 0) {
         return chat_last_seq(replication->chat);
     }
-    INVARIANT(replication->agreed < replication->disputed); /* the logs diverge between these two */
-    return replication->agreed + (replication->disputed - replication->agreed) / 2;
+    INVARIANT(search->agreed < search->disputed); /* the logs diverge between these two */
+    return search->agreed + (search->disputed - search->agreed) / 2;
 }
 
 void replication_fetch(struct replication *replication, unsigned from, struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
-    struct replication_note *note = replication_send(replication, from, NOTE_FETCH, out);
+    struct replication_message *message = replication_send(replication, from, MESSAGE_FETCH, out);
 
-    note->seq = seq_to_ask(replication);
-    size_t below = change_list_below(all, note->seq);
-    note->last_epoch = below < all->count ? all->items[below]->epoch : 0;
+    message->seq = seq_to_ask(replication);
+    size_t below = change_list_below(all, message->seq);
+    message->last_epoch = below < all->count ? all->items[below]->epoch : 0;
 }
 
 /* Checks that the changes have no gap, and no epoch above the sender's. */
-static bool is_valid(const struct replication_note *note)
+static bool is_valid(const struct replication_message *message)
 {
-    int64_t seq = note->after_seq;
-    int64_t epoch = note->after_epoch;
+    int64_t seq = message->changes.after_seq;
+    int64_t epoch = message->changes.after_epoch;
 
-    for (size_t i = 0; i < note->changes.count; i++) {
-        const struct change *change = note->changes.items[i];
-        if (change->seq - 1 != seq || change->epoch < epoch || change->epoch > note->epoch) {
+    for (size_t i = 0; i < message->changes.list.count; i++) {
+        const struct change *change = message->changes.list.items[i];
+        if (change->seq - 1 != seq || change->epoch < epoch || change->epoch > message->epoch) {
             return false;
         }
         seq = change->seq;
         epoch = change->epoch;
     }
-    bool from_the_beginning = note->after_seq == CHANGE_NO_SEQ && note->after_epoch == 0;
-    return note->changes.count <= REPLICATION_CHANGES_MAX && seq < INT64_MAX &&
-           (from_the_beginning || !note->whole);
+    bool from_the_beginning =
+        message->changes.after_seq == CHANGE_NO_SEQ && message->changes.after_epoch == 0;
+    return message->changes.list.count <= REPLICATION_CHANGES_MAX && seq < INT64_MAX &&
+           (from_the_beginning || !message->changes.from_start);
 }
 
 /* Sets aside the changes after `seq`. */
 static void cut(struct replication *replication, int64_t seq, struct replication_actions *out)
 {
     const struct change_list *all = &replication->chat->changes;
-    struct replication_note *note = &replication_add(out, REPLICATION_CUT, NULL)->note;
+    struct replication_action *action = replication_add(out, REPLICATION_CUT, NULL);
 
-    note->seq = seq;
-    change_list_copy(&note->changes, all, change_list_below(all, seq + 1));
+    action->seq = seq;
+    change_list_copy(&action->set_aside, all, change_list_below(all, seq + 1));
     chat_cut(replication->chat, seq);
 }
 
@@ -92,20 +96,22 @@ static void append(struct replication *replication, const struct change_list *ch
     }
 }
 
-enum logs_relation replication_install(struct replication *replication, const struct replication_note *note,
+enum logs_relation replication_install(struct replication *replication,
+                                       const struct replication_message *message,
                                        struct replication_actions *out)
 {
     const struct chat *chat = replication->chat;
-    const struct change_list *changes = &note->changes;
-    int64_t shared = note->after_seq;
+    const struct change_list *changes = &message->changes.list;
+    struct log_search *search = &replication->search;
+    int64_t shared = message->changes.after_seq;
     size_t known = 0;
 
     INVARIANT(replication->role != ROLE_PRIMARY); /* a primary only appends its own changes */
-    if (!is_valid(note) || !chat_has(chat, note->after_seq, note->after_epoch)) {
+    if (!is_valid(message) || !chat_has(chat, message->changes.after_seq, message->changes.after_epoch)) {
         return LOGS_APART;
     }
-    if (note->whole) {
-        replication->disputed = seq_to_ask(replication);
+    if (message->changes.from_start) {
+        search->disputed = seq_to_ask(replication);
     }
     while (known < changes->count &&
            chat_has(chat, changes->items[known]->seq, changes->items[known]->epoch)) {
@@ -118,9 +124,9 @@ enum logs_relation replication_install(struct replication *replication, const st
     }
     INVARIANT(chat_last_epoch(chat) <= replication->epoch); /* the log has no epoch above the promise */
     bool joined = shared == chat_last_seq(chat);
-    replication->agreed = MAX(replication->agreed, shared);
-    if (joined || replication->agreed >= replication->disputed) { /* the search is over */
-        replication->agreed = replication->disputed = 0;
+    search->agreed = MAX(search->agreed, shared);
+    if (joined || search->agreed >= search->disputed) { /* the search is over */
+        *search = (struct log_search){0};
     }
     return joined ? LOGS_JOINED : LOGS_SEARCHING;
 }

@@ -16,7 +16,7 @@
 void replication_resign(struct replication *replication, struct replication_actions *out)
 {
     replication_step_down(replication);
-    replication_add(out, REPLICATION_DEPOSED, NULL)->note.epoch = replication->epoch;
+    replication_add(out, REPLICATION_DEPOSED, NULL)->epoch = replication->epoch;
 }
 
 /* A peer that fell silent long before the broker did is missing for another reason. */

@@ -37,12 +37,12 @@ struct server_mode {
     /* Called before each tick. Returns false if the server must skip it, as if it were paused. */
     bool (*check_presence)(struct server *, uint64_t passed_ms);
     void (*tick)(struct server *, uint64_t now_ms, struct coordinations *out);
-    void (*hear)(struct server *, const struct notice *, struct coordinations *out);
+    void (*hear)(struct server *, const struct coordination_message *, struct coordinations *out);
     /* Returns true if the election or the lease allows a write now. */
     bool (*may_serve)(const struct server *);
     /* Called before and after a commit. Returns false if this server must not acknowledge its writes. NULL if
      * no other server writes to its disk. */
-    bool (*holds_fence)(const struct server *);
+    bool (*owns_epoch)(const struct server *);
 
     /* Carry out COORDINATION_LEAD and COORDINATION_STEP_DOWN. */
     void (*lead)(struct server *, int64_t epoch);
@@ -163,8 +163,8 @@ const char *server_refusal_reason(const struct server *server);
 /* Carries out the actions of the replication, and frees their list. */
 void server_do_replication(struct server *server, struct replication_actions *list);
 
-/* Passes a notice to the election or the lease, and carries out the resulting actions. */
-void server_hear_notice(struct server *server, const struct notice *notice);
+/* Passes a message to the election or the lease, and carries out the resulting actions. */
+void server_hear_coordination(struct server *server, const struct coordination_message *message);
 
 /* Copies the message and sends it after the next commit. */
 void server_send_frames(struct server *server, struct zmq_socket *to, const struct text *frames,
@@ -230,7 +230,7 @@ struct text server_new_token(struct server *server, struct text user, struct tok
 void server_send_to_peer(struct server *server, unsigned to, struct chat_message *message,
                          enum chat_direction direction);
 
-void server_send_notice(struct server *server, unsigned to, const struct notice *notice);
+void server_send_coordination(struct server *server, unsigned to, const struct coordination_message *message);
 
 /* Forwards a client's request to the elected leader. Returns false if none is known. */
 bool server_forward(struct server *server, const struct text *frames, size_t count);

@@ -120,7 +120,7 @@ bool server_hear_clock(struct server *server, const struct chat_message *message
 {
     unsigned from = (unsigned)message->from;
     /* Only the current primary may read and correct the clock. */
-    bool from_coordinator = from != server->self && from == server->replication.primary &&
+    bool from_coordinator = from != server->self && from == server->replication.as_backup.primary &&
                             message->epoch == server->replication.epoch;
 
     if ((message->service != SERVICE_CLOCK && message->service != SERVICE_CORRECT) || from == NO_SERVER) {
@@ -160,7 +160,7 @@ static uint64_t live_peers(const struct server *server)
     uint64_t peers = 0;
 
     for (unsigned i = 1; i <= server->members.count; i++) {
-        if (i != server->self && server->replication.members[i].state != MEMBER_OUT) {
+        if (i != server->self && server->replication.as_primary.members[i].state != MEMBER_OUT) {
             peers |= SERVER_BIT(i);
         }
     }

@@ -90,7 +90,7 @@ static void greet(struct server *server, unsigned peer)
                                           .blocked = is_blocked(&server->replicated->links[peer])};
 
     buffer_clear(encoded);
-    (void)chat_message_encode(&greeting, CHAT_ANSWER, CHAT_MESSAGEPACK, CHAT_NOTE_MAX, encoded, NULL);
+    (void)chat_message_encode(&greeting, CHAT_ANSWER, CHAT_MESSAGEPACK, CHAT_PEER_MESSAGE_MAX, encoded, NULL);
     route.frames[route.count++] = text_of(SERVER_ANSWER_FRAME);
     route.frames[route.count++] = text_of(greeting_frame);
     route.frames[route.count++] = buffer_text(encoded);

@@ -12,7 +12,8 @@ void server_hear_primary(struct server *server, unsigned from)
 {
     const struct replication *replication = &server->replication;
 
-    if (replication->role == ROLE_BACKUP && from == replication->primary && server_is_peer(server, from)) {
+    if (replication->role == ROLE_BACKUP && from == replication->as_backup.primary &&
+        server_is_peer(server, from)) {
         const char *name = server->members.items[from].name;
         server_log_leader(server, "follow", "backup", replication->epoch, name);
         peer_watch_hear(&server->watches.leader, &server->process.log, name);
@@ -87,7 +88,7 @@ static const char *reason_to_wait(const struct server *server)
     if (server->replicated->majority) {
         return CHAT_NO_MAJORITY;
     }
-    if (server->replication.awaited & ~server->replication.answered) {
+    if (server->replication.awaited & ~server->replication.as_candidate.answered) {
         return N_("the link to the broker or to a peer was lost, so this server may be the isolated one");
     }
     return N_("may have the latest acknowledged writes: start it, or give it up (parte5 give-up)");
@@ -122,7 +123,7 @@ void server_do_member_action(struct server *server, const struct replication_act
 {
     switch (action->type) {
     case REPLICATION_SEND:
-        server_send_note(server, action->to, &action->note);
+        server_send_replication(server, action->to, &action->message);
         break;
     case REPLICATION_WAITING:
         report_missing_servers(server);

@@ -1,6 +1,6 @@
 /* Messages between servers. server_links.c chooses the connection. The first frame gives the kind:
  *
- *     [][request] or [][note]           a replication note needs no answer
+ *     [][request]                       a request of the replication gets no answer
  *     [answer][answer]
  *     [pass][name][client][][request]   forwarded by server `name`; the primary answers through the broker
  *
@@ -15,49 +15,50 @@ static const char pass_frame[] = "pass";
 
 /* ---- batches ---- */
 
-/* Replication notes are batched. Within one turn of the loop, consecutive changes become one note, and only
- * the last acknowledgement is sent. While a backup owes an acknowledgement, further changes wait for it or
- * for the next ping (like Nagle's algorithm, RFC 896). Under load many clients thus share one flush, and a
+/* Replication messages are batched. Within one turn of the loop, consecutive changes become one message, and
+ * only the last acknowledgement is sent. While a backup owes an acknowledgement, further changes wait for it
+ * or for the next ping (like Nagle's algorithm, RFC 896). Under load many clients thus share one flush, and a
  * single client does not wait. */
 
-/* Returns true if the note's changes directly follow the batch and fit into it. */
-static bool follows(const struct replication_note *batch, const struct replication_note *note)
+/* Returns true if the message's changes directly follow the batch and fit into it. */
+static bool follows(const struct replication_message *batch, const struct replication_message *message)
 {
-    size_t count = batch->changes.count;
-    const struct change *last = count > 0 ? batch->changes.items[count - 1] : NULL;
+    size_t count = batch->changes.list.count;
+    const struct change *last = count > 0 ? batch->changes.list.items[count - 1] : NULL;
 
-    bool is_next = last != NULL && last->seq == note->after_seq && last->epoch == note->after_epoch;
-    bool fits = count + note->changes.count <= REPLICATION_CHANGES_MAX;
-    return is_next && fits && !batch->whole && !note->whole;
+    bool is_next = last != NULL && last->seq == message->changes.after_seq &&
+                   last->epoch == message->changes.after_epoch;
+    bool fits = count + message->changes.list.count <= REPLICATION_CHANGES_MAX;
+    return is_next && fits && !batch->changes.from_start && !message->changes.from_start;
 }
 
-/* Merges the note into the batch, if possible. */
-static bool join(struct replication_note *batch, const struct replication_note *note)
+/* Merges the message into the batch, if possible. */
+static bool join(struct replication_message *batch, const struct replication_message *message)
 {
-    if (batch->type != note->type || batch->epoch != note->epoch) {
+    if (batch->type != message->type || batch->epoch != message->epoch) {
         return false;
     }
-    if (note->type == NOTE_CHANGES && follows(batch, note)) {
-        change_list_copy(&batch->changes, &note->changes, 0);
-        batch->seq = note->seq;
-        batch->last_epoch = note->last_epoch;
+    if (message->type == MESSAGE_CHANGES && follows(batch, message)) {
+        change_list_copy(&batch->changes.list, &message->changes.list, 0);
+        batch->seq = message->seq;
+        batch->last_epoch = message->last_epoch;
         return true;
     }
-    if (note->type == NOTE_ACK) {
-        *batch = *note; /* an ACK owns no changes */
+    if (message->type == MESSAGE_ACK) {
+        *batch = *message; /* an ACK owns no changes */
         return true;
     }
     return false;
 }
 
-static void send_note(struct server *server, unsigned to, const struct replication_note *note)
+static void send_now(struct server *server, unsigned to, const struct replication_message *message)
 {
-    if (note->changes.count > 0) {
-        server->replicated->sent_seq[to] = note->changes.items[note->changes.count - 1]->seq;
+    if (message->changes.list.count > 0) {
+        server->replicated->sent_seq[to] = message->changes.list.items[message->changes.list.count - 1]->seq;
     }
-    struct chat_message message = message_from_note(note);
-    server_send_to_peer(server, to, &message, CHAT_REQUEST);
-    if (note->type == NOTE_CHANGES && replication_leads(&server->replication) &&
+    struct chat_message wire = message_from_replication(message);
+    server_send_to_peer(server, to, &wire, CHAT_REQUEST);
+    if (message->type == MESSAGE_CHANGES && replication_leads(&server->replication) &&
         store_has_promised(&server->store)) {
         server_depends_on(server, CHANGE_NO_SEQ); /* the backups flush in parallel with the primary */
     }
@@ -66,7 +67,7 @@ static void send_note(struct server *server, unsigned to, const struct replicati
 /* Returns true if the backup has not yet acknowledged the last batch. */
 static bool owes_ack(const struct server *server, unsigned peer)
 {
-    const struct replication_member *member = &server->replication.members[peer];
+    const struct replication_member *member = &server->replication.as_primary.members[peer];
 
     return replication_leads(&server->replication) && member->state != MEMBER_OUT &&
            member->acked < server->replicated->sent_seq[peer];
@@ -79,8 +80,8 @@ static void flush_batch(struct server *server, unsigned to)
 
     if (state->batched & SERVER_BIT(to)) {
         state->batched &= ~SERVER_BIT(to);
-        send_note(server, to, &state->batches[to]);
-        change_list_free(&state->batches[to].changes);
+        send_now(server, to, &state->batches[to]);
+        change_list_free(&state->batches[to].changes.list);
     }
 }
 
@@ -89,7 +90,7 @@ void server_drop_batches(struct server *server)
     struct replicated_state *state = server->replicated;
 
     for (unsigned to = 1; to <= server->members.count; to++) {
-        change_list_free(&state->batches[to].changes);
+        change_list_free(&state->batches[to].changes.list);
         state->sent_seq[to] = CHANGE_NO_SEQ;
     }
     state->batched = 0;
@@ -98,27 +99,27 @@ void server_drop_batches(struct server *server)
 void server_send_batches(struct server *server)
 {
     for (unsigned to = 1; to <= server->members.count; to++) {
-        if (server->replicated->batches[to].type != NOTE_CHANGES || !owes_ack(server, to)) {
+        if (server->replicated->batches[to].type != MESSAGE_CHANGES || !owes_ack(server, to)) {
             flush_batch(server, to);
         }
     }
 }
 
-void server_send_note(struct server *server, unsigned to, const struct replication_note *note)
+void server_send_replication(struct server *server, unsigned to, const struct replication_message *message)
 {
     struct replicated_state *state = server->replicated;
 
-    if ((state->batched & SERVER_BIT(to)) && join(&state->batches[to], note)) {
+    if ((state->batched & SERVER_BIT(to)) && join(&state->batches[to], message)) {
         return;
     }
     flush_batch(server, to); /* keep the order */
-    if (note->type == NOTE_CHANGES || note->type == NOTE_ACK) {
-        state->batches[to] = *note;
-        state->batches[to].changes = (struct change_list){0};
-        change_list_copy(&state->batches[to].changes, &note->changes, 0);
+    if (message->type == MESSAGE_CHANGES || message->type == MESSAGE_ACK) {
+        state->batches[to] = *message;
+        state->batches[to].changes.list = (struct change_list){0};
+        change_list_copy(&state->batches[to].changes.list, &message->changes.list, 0);
         state->batched |= SERVER_BIT(to);
     } else {
-        send_note(server, to, note);
+        send_now(server, to, message);
     }
 }
 
@@ -145,13 +146,12 @@ void server_send_to_peer(struct server *server, unsigned to, struct chat_message
     server_send(server, route.socket, route.frames, route.count, message, direction);
 }
 
-void server_send_notice(struct server *server, unsigned to, const struct notice *notice)
+void server_send_coordination(struct server *server, unsigned to, const struct coordination_message *message)
 {
-    struct chat_message message = message_from_notice(notice, text_of(server->process.id));
+    struct chat_message wire = message_from_coordination(message, text_of(server->process.id));
 
     flush_batch(server, to);
-    server_send_to_peer(server, to, &message,
-                        notice->type == NOTICE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
+    server_send_to_peer(server, to, &wire, message->type == MESSAGE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
 }
 
 void server_ask_reference(struct server *server)
@@ -191,26 +191,26 @@ bool server_forward(struct server *server, const struct text *frames, size_t cou
 static int decode(struct server *server, enum chat_direction direction, struct text bytes,
                   struct error *error)
 {
-    return chat_message_decode(&server->process.received, direction, bytes, CHAT_NOTE_MAX, error);
+    return chat_message_decode(&server->process.received, direction, bytes, CHAT_PEER_MESSAGE_MAX, error);
 }
 
-static void hear_note(struct server *server, const struct replication_note *note)
+static void hear_replication(struct server *server, const struct replication_message *message)
 {
     struct replication_actions actions = {0};
 
-    server->replicated->loading_peers &= ~SERVER_BIT(note->from);
+    server->replicated->loading_peers &= ~SERVER_BIT(message->from);
     if (!server_is_mute(server)) {
-        if (note->type == NOTE_FETCH) {
-            server->replicated->sent_seq[note->from] = CHANGE_NO_SEQ; /* a fetching peer owes no ACK */
+        if (message->type == MESSAGE_FETCH) {
+            server->replicated->sent_seq[message->from] = CHANGE_NO_SEQ; /* a fetching peer owes no ACK */
         }
-        replication_hear(&server->replication, note, server_rules_ms(server), &actions);
+        replication_hear(&server->replication, message, server_rules_ms(server), &actions);
         server_do_replication(server, &actions);
-        server_hear_primary(server, note->from);
+        server_hear_primary(server, message->from);
     }
-    if (note->type == NOTE_PING && note->epoch >= server->replication.epoch) {
-        server_hear_notice(server, &(struct notice){.type = NOTICE_COORDINATOR,
-                                                    .from = note->from,
-                                                    .epoch = note->epoch});
+    if (message->type == MESSAGE_PING && message->epoch >= server->replication.epoch) {
+        server_hear_coordination(server, &(struct coordination_message){.type = MESSAGE_COORDINATOR,
+                                                                        .from = message->from,
+                                                                        .epoch = message->epoch});
     }
 }
 
@@ -255,14 +255,14 @@ static void hear_message(struct server *server, const struct text *frames, size_
                          enum chat_direction direction)
 {
     const struct chat_message *message = &server->process.received;
-    struct replication_note note;
-    struct notice notice;
+    struct replication_message for_replication;
+    struct coordination_message for_coordination;
 
-    if (note_from_message(message, &note)) {
-        hear_note(server, &note);
-    } else if (notice_from_message(message, direction, &notice)) {
+    if (replication_from_message(message, &for_replication)) {
+        hear_replication(server, &for_replication);
+    } else if (coordination_from_message(message, direction, &for_coordination)) {
         if (!server_is_mute(server)) { /* a mute server must not answer elections */
-            server_hear_notice(server, &notice);
+            server_hear_coordination(server, &for_coordination);
         }
     } else if (!server_hear_clock(server, message, direction) && direction == CHAT_REQUEST) {
         answer_directly(server, frames, count - 1);
@@ -370,10 +370,10 @@ static void hear_reference(struct server *server, struct text bytes)
         server->summary.heartbeats++;
     } else if (answer->service == SERVICE_LIST && answer->status != STATUS_ERROR && state->ranked &&
                !server_is_mute(server)) {
-        struct notice notice =
-            notice_from_list(&answer->list, state->names, server->members.count, server->self);
-        notice.timeout_ms = (uint64_t)answer->timeout_ms;
-        server_hear_notice(server, &notice);
+        struct coordination_message message =
+            coordination_from_list(&answer->list, state->names, server->members.count, server->self);
+        message.timeout_ms = (uint64_t)answer->timeout_ms;
+        server_hear_coordination(server, &message);
     }
 }
 
@@ -456,7 +456,7 @@ void server_listen(struct server *server)
 {
     struct replicated_state *state = server->replicated;
     const struct zmq_options options = {.type = ZMQ_ROUTER,
-                                        .frame_max = CHAT_NOTE_MAX,
+                                        .frame_max = CHAT_PEER_MESSAGE_MAX,
                                         .outage_ms = SERVER_OUTAGE_MS};
 
     state->listener.on_message = state->listener.on_malformed = on_message;
@@ -469,7 +469,7 @@ void server_connect_peers(struct server *server)
     struct replicated_state *state = server->replicated;
     const struct zmq_options reference = {.type = ZMQ_DEALER, .outage_ms = SERVER_OUTAGE_MS};
     const struct zmq_options peer = {.type = ZMQ_DEALER,
-                                     .frame_max = CHAT_NOTE_MAX,
+                                     .frame_max = CHAT_PEER_MESSAGE_MAX,
                                      .outage_ms = SERVER_OUTAGE_MS,
                                      .is_watched = true};
 

@@ -52,12 +52,13 @@ struct replicated_state {
     bool ranked;                         /* the reference server has confirmed the rank */
     char lists_warning[CHAT_REASON_MAX]; /* the reference server's last warning about SERVERS */
 
-    struct zmq_socket listener;                       /* ZMQ_ROUTER: from other servers */
-    struct zmq_socket peers[SERVERS_MAX + 1];         /* ZMQ_DEALER, by number: to other servers */
-    struct server_link links[SERVERS_MAX + 1];        /* by number */
-    struct replication_note batches[SERVERS_MAX + 1]; /* the note that is being collected for each peer */
-    uint64_t batched;                                 /* the set of peers that have a batch */
-    int64_t sent_seq[SERVERS_MAX + 1];                /* the last change sent to each peer */
+    struct zmq_socket listener;                /* ZMQ_ROUTER: from other servers */
+    struct zmq_socket peers[SERVERS_MAX + 1];  /* ZMQ_DEALER, by number: to other servers */
+    struct server_link links[SERVERS_MAX + 1]; /* by number */
+    struct replication_message
+        batches[SERVERS_MAX + 1];      /* the message that is being collected for each peer */
+    uint64_t batched;                  /* the set of peers that have a batch */
+    int64_t sent_seq[SERVERS_MAX + 1]; /* the last change sent to each peer */
 
     uint64_t waits_since_ms; /* when this server began to wait for missing servers; else 0 */
     char wait_refusal[300];  /* the refusal that names the missing servers */
@@ -84,8 +85,8 @@ void server_connect_peers(struct server *server);
 /* Asks the reference server for its list. A server that is fit to lead first sends a heartbeat. */
 void server_ask_reference(struct server *server);
 
-/* Copies the note and sends it after the next commit, possibly in a batch. */
-void server_send_note(struct server *server, unsigned to, const struct replication_note *note);
+/* Copies the message and sends it after the next commit, possibly in a batch. */
+void server_send_replication(struct server *server, unsigned to, const struct replication_message *message);
 
 /* ---- server_links.c ---- */
 
@@ -102,7 +103,7 @@ void server_log_unreachable(struct server *server, unsigned from, unsigned to);
 
 /* ---- server_members.c ---- */
 
-/* Logs the primary of a backup. Call it after the replication has handled a note of server `from`. */
+/* Logs the primary of a backup. Call it after the replication has handled a message of server `from`. */
 void server_hear_primary(struct server *server, unsigned from);
 
 /* Logs when the primary or the reference server falls silent. */

@@ -64,23 +64,23 @@ static void log_failure(struct server *server, const struct error *error)
 void server_ask_lock(struct server *server, const struct coordination *action)
 {
     struct shared_state *state = server->shared;
-    struct notice notice = {.type = NOTICE_LOCK};
+    struct coordination_message message = {.type = MESSAGE_LOCK};
     struct error error;
     int code;
     bool is_renewal = action->type == COORDINATION_SWAP_LOCK && action->wanted.owner == server->self &&
-                      action->wanted.fence == action->found.fence;
+                      action->wanted.epoch == action->found.epoch;
 
     if (action->type == COORDINATION_READ_LOCK) {
-        code = lock_file_read(&state->lock, &notice.lock, &error);
+        code = lock_file_read(&state->lock, &message.lock, &error);
     } else {
-        code = lock_file_swap(&state->lock, &action->found, &action->wanted, &notice.lock, &error);
+        code = lock_file_swap(&state->lock, &action->found, &action->wanted, &message.lock, &error);
     }
     state->lock_failed = code != 0;
     if (code != 0) {
         state->lock_retry = is_renewal ? *action : (struct coordination){.type = COORDINATION_READ_LOCK};
         log_failure(server, &error);
     } else {
-        server_hear_notice(server, &notice);
+        server_hear_coordination(server, &message);
     }
 }
 
@@ -89,13 +89,13 @@ static bool may_serve(const struct server *server)
     return lease_may_serve(&server->shared->lease, clock_boottime_ms());
 }
 
-/* The fence check: lease_admits for the real volume. */
-static bool holds_fence(const struct server *server)
+/* The fencing: lease_admits for the real volume. */
+static bool owns_epoch(const struct server *server)
 {
     int64_t highest;
 
     return may_serve(server) && lock_file_last(&server->shared->lock, &highest, NULL) == 0 &&
-           highest == server->shared->lock.fence;
+           highest == server->shared->lock.epoch;
 }
 
 /* The leader repeats this once in each lease, in case an operator has removed a link. */
@@ -105,7 +105,7 @@ static void update_links(struct server *server)
     struct error error;
 
     state->next_links_ms = server_rules_ms(server) + state->lease.options.lease_ms;
-    if (reign_show(state->lock.folder, state->lock.fence, &error) != 0) {
+    if (volume_show_epoch(state->lock.folder, state->lock.epoch, &error) != 0) {
         log_failure(server, &error);
     }
 }
@@ -122,7 +122,7 @@ static void watch_leader(struct server *server, uint64_t passed_ms)
     if (owner == NO_SERVER || owner == server->self || server->shared->lock_failed) {
         return;
     }
-    server_log_leader(server, "elect", "follows", lease->lock.fence, name);
+    server_log_leader(server, "elect", "follows", lease->lock.epoch, name);
     if (clock_boottime_ms() - lease->seen_ms < lease->options.lease_ms / 2) {
         peer_watch_hear(&server->watches.leader, log, name);
     } else {
@@ -150,16 +150,16 @@ static bool check_presence(struct server *server, uint64_t passed_ms)
 static bool yield_without_broker(struct server *server, struct coordinations *out)
 {
     struct shared_state *state = server->shared;
-    uint64_t leases = state->yielded_fence == 0 ? 1 : LEASES_WITHOUT_BROKER;
+    uint64_t leases = state->yielded_epoch == 0 ? 1 : LEASES_WITHOUT_BROKER;
 
     if (server->broker_link.is_up) {
-        state->yielded_fence = 0;
+        state->yielded_epoch = 0;
     }
     if (!state->lease.leading || server->broker_link.down_ms < leases * state->lease.options.lease_ms) {
         return false;
     }
     server_log_no_broker(server);
-    state->yielded_fence = state->lease.lock.fence;
+    state->yielded_epoch = state->lease.lock.epoch;
     lease_leave(&state->lease, clock_boottime_ms(), out);
     return true;
 }
@@ -169,9 +169,9 @@ static bool lets_others_go_first(const struct server *server)
 {
     const struct shared_state *state = server->shared;
     const struct lease *lease = &state->lease;
-    uint64_t wait_ms = lease->options.lease_ms / (state->yielded_fence == lease->lock.fence ? 3 : 6);
+    uint64_t wait_ms = lease->options.lease_ms / (state->yielded_epoch == lease->lock.epoch ? 3 : 6);
 
-    return state->yielded_fence != 0 && lease->lock.owner == NO_SERVER &&
+    return state->yielded_epoch != 0 && lease->lock.owner == NO_SERVER &&
            clock_boottime_ms() - lease->seen_ms < wait_ms;
 }
 
@@ -188,7 +188,7 @@ static void tick(struct server *server, uint64_t now_ms, struct coordinations *o
         struct coordination retry = state->lock_retry;
         server_ask_lock(server, &retry);
     }
-    if (now_ms >= state->next_links_ms && replication_leads(&server->replication) && holds_fence(server)) {
+    if (now_ms >= state->next_links_ms && replication_leads(&server->replication) && owns_epoch(server)) {
         update_links(server);
     }
     if (!yield_without_broker(server, out) && !lets_others_go_first(server)) {
@@ -196,9 +196,9 @@ static void tick(struct server *server, uint64_t now_ms, struct coordinations *o
     }
 }
 
-static void hear(struct server *server, const struct notice *notice, struct coordinations *out)
+static void hear(struct server *server, const struct coordination_message *message, struct coordinations *out)
 {
-    lease_hear(&server->shared->lease, notice, clock_boottime_ms(), out);
+    lease_hear(&server->shared->lease, message, clock_boottime_ms(), out);
 }
 
 /* ---- leading ---- */
@@ -211,15 +211,15 @@ static void take_over(uv_work_t *work)
     struct log log; /* the server's own log is not thread-safe */
 
     (void)log_open(&log, &server->process.log.options, NULL); /* on failure it logs to the screen only */
-    takeover->code = reign_open(&takeover->store, server->shared->lock.folder, takeover->fence, &log,
-                                &takeover->chat, &takeover->error);
+    takeover->code = volume_open_epoch(&takeover->store, server->shared->lock.folder, takeover->epoch, &log,
+                                       &takeover->chat, &takeover->error);
     log_close(&log);
 }
 
 static void fail_to_lead(struct server *server, const struct error *why)
 {
     log_problem(server, "cannot lead", why->text, 0);
-    server_hear_notice(server, &(struct notice){.type = NOTICE_DEPOSED});
+    server_hear_coordination(server, &(struct coordination_message){.type = MESSAGE_DEPOSED});
 }
 
 /* The thread has loaded all changes that earlier leaders acknowledged. */
@@ -239,7 +239,7 @@ static void begin_to_lead(struct server *server)
     server_restore_clock(server);
     update_links(server);
     start_replication(server);
-    replication_lead(&server->replication, takeover->fence, &actions);
+    replication_lead(&server->replication, takeover->epoch, &actions);
     server_do_replication(server, &actions);
     server_use_broker(server, replication_leads(&server->replication));
 }
@@ -252,14 +252,14 @@ static void on_taken_over(uv_work_t *work, int status)
 
     (void)status; /* the work is never cancelled */
     takeover->busy = false;
-    if (wanted && takeover->fence == server->shared->lock.fence && takeover->code == 0) {
+    if (wanted && takeover->epoch == server->shared->lock.epoch && takeover->code == 0) {
         begin_to_lead(server);
     } else if (takeover->code == 0) { /* the lease expired meanwhile */
         store_close(&takeover->store);
         chat_free(&takeover->chat);
     }
-    if (wanted && takeover->fence != server->shared->lock.fence) {
-        server->mode->lead(server, server->shared->lock.fence);
+    if (wanted && takeover->epoch != server->shared->lock.epoch) {
+        server->mode->lead(server, server->shared->lock.epoch);
     } else if (wanted && takeover->code != 0) {
         fail_to_lead(server, &takeover->error);
     }
@@ -271,7 +271,7 @@ static void lead(struct server *server, int64_t epoch)
 
     if (!takeover->busy) { /* otherwise on_taken_over calls this function again */
         takeover->busy = true;
-        takeover->fence = epoch;
+        takeover->epoch = epoch;
         takeover->chat = (struct chat){0};
         takeover->work.data = server;
         uv_queue_work(&server->process.runtime.loop, &takeover->work, take_over, on_taken_over);
@@ -292,7 +292,7 @@ static const char *reason_to_step_down(const struct server *server)
 /* Frees the chat. The next takeover reads it from the volume. */
 static void step_down(struct server *server)
 {
-    server_log_epoch(server, "step_down", "follows", server->shared->lock.fence, reason_to_step_down(server));
+    server_log_epoch(server, "step_down", "follows", server->shared->lock.epoch, reason_to_step_down(server));
     server_forget_pending_writes(server, true);
     server_drop_outgoing(server);
     server_use_broker(server, false);
@@ -300,7 +300,7 @@ static void step_down(struct server *server)
     chat_free(&server->chat);
     memory_give_back(); /* the next takeover may use another thread's malloc arena */
     start_replication(server);
-    server->disk = DISK_WRITABLE; /* the next reign has files of its own */
+    server->disk = DISK_WRITABLE; /* the next epoch has files of its own */
 }
 
 /* On a full volume the leader stays, because no other server has more space. After any other failure it steps
@@ -312,7 +312,7 @@ static void suspend(struct server *server)
     if (server->disk == DISK_FULL && begun) {
         replication_rewind(&server->replication);
     } else {
-        server_hear_notice(server, &(struct notice){.type = NOTICE_DEPOSED});
+        server_hear_coordination(server, &(struct coordination_message){.type = MESSAGE_DEPOSED});
     }
 }
 
@@ -331,7 +331,7 @@ const struct server_mode server_shared = {
     .tick = tick,
     .hear = hear,
     .may_serve = may_serve,
-    .holds_fence = holds_fence,
+    .owns_epoch = owns_epoch,
     .lead = lead,
     .step_down = step_down,
     .suspend = suspend,

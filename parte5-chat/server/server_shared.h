@@ -13,7 +13,7 @@
 struct takeover {
     uv_work_t work; /* its `data` is the server */
     bool busy;
-    int64_t fence; /* the number of the new reign */
+    int64_t epoch; /* the new one */
 
     /* Owned by the thread while `busy` is set. */
     struct chat_store store;
@@ -38,7 +38,7 @@ struct shared_state {
     uint64_t foreign_ms; /* how long the proxy has named another volume */
 
     struct lease lease;
-    int64_t yielded_fence; /* the last lease that it gave up for lack of the broker; else 0 */
+    int64_t yielded_epoch; /* the last lease that it gave up for lack of the broker; else 0 */
     struct takeover takeover;
     uint64_t next_links_ms; /* when the leader renews the links to its files */
 

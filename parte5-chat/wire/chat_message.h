@@ -17,12 +17,12 @@
 #include "common/base/error.h"
 #include "parte5-chat/rules/change.h"
 
-#define CHAT_MESSAGE_MAX  (1024 * 1024)     /* bytes, to and from clients */
-#define CHAT_QUESTION_MAX (192 * 1024)      /* bytes: fits the longest text, fully escaped */
-#define CHAT_NOTE_MAX     (2 * 1024 * 1024) /* bytes, between servers: fits the largest batch */
-#define CHAT_PASSWORD_MAX 1024              /* bytes */
-#define CHAT_TOKEN_MAX    4096              /* bytes */
-#define CHAT_REASON_MAX   1024              /* bytes of a description */
+#define CHAT_MESSAGE_MAX      (1024 * 1024)     /* bytes, to and from clients */
+#define CHAT_QUESTION_MAX     (192 * 1024)      /* bytes: fits the longest text, fully escaped */
+#define CHAT_PEER_MESSAGE_MAX (2 * 1024 * 1024) /* bytes, between servers: fits the largest batch */
+#define CHAT_PASSWORD_MAX     1024              /* bytes */
+#define CHAT_TOKEN_MAX        4096              /* bytes */
+#define CHAT_REASON_MAX       1024              /* bytes of a description */
 
 /* Clients compare the following texts, so they must not change. */
 
@@ -102,7 +102,7 @@ enum chat_service {
     SERVICE_CORRECT,
     SERVICE_ELECTION,
     SERVICE_GIVE_UP,
-    /* Replication notes, which get no answer. */
+    /* Replication messages, which get no answer. */
     SERVICE_REPLICATE_LOGIN,
     SERVICE_REPLICATE_CHANNEL,
     SERVICE_REPLICATE_PUBLISH,
@@ -118,7 +118,8 @@ enum chat_service {
     SERVICE_COUNT,
 };
 
-_Static_assert((int)SERVICE_USERS == (int)CHANGE_REIGN, "each change that a client causes needs its service");
+_Static_assert((int)SERVICE_USERS == (int)CHANGE_IN_SYNC_SET,
+               "each change that a client causes needs its service");
 
 enum chat_status {
     STATUS_NONE,
@@ -173,10 +174,10 @@ struct chat_message {
     struct chat_ranks list;
 
     int64_t to_rank; /* the server that the sender wants to reach */
-    int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq, after_epoch; /* a note's fields */
+    int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq, after_epoch; /* of the replication */
     bool counted, whole, stores_idle;
     int64_t idle_epoch, idle_seq, idle_set; /* the lowest bit of `idle_set` is the first server */
-    int64_t timeout_ms;                     /* of a list: see struct notice */
+    int64_t timeout_ms;                     /* of a list: see struct coordination_message */
     struct change_list changes;
 
     struct text chat_id;      /* between servers; see identity.h */

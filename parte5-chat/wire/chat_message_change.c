@@ -88,15 +88,15 @@ size_t history_that_fits(struct change *const *changes, size_t count, enum chat_
     return fitting;
 }
 
-/* ---- notes of the replication ---- */
+/* ---- messages of the replication ---- */
 
-static const enum chat_service note_services[] = {
-    [NOTE_ASK] = SERVICE_REPLICATE_ASK,     [NOTE_ANSWER] = SERVICE_REPLICATE_ANSWER,
-    [NOTE_FETCH] = SERVICE_REPLICATE_FETCH, [NOTE_CHANGES] = SERVICE_REPLICATE_CHANGES,
-    [NOTE_ACK] = SERVICE_REPLICATE_ACK,     [NOTE_REFUSE] = SERVICE_REPLICATE_REFUSE,
-    [NOTE_PING] = SERVICE_REPLICATE_PING};
+static const enum chat_service replication_services[] = {
+    [MESSAGE_ASK] = SERVICE_REPLICATE_ASK,     [MESSAGE_ANSWER] = SERVICE_REPLICATE_ANSWER,
+    [MESSAGE_FETCH] = SERVICE_REPLICATE_FETCH, [MESSAGE_CHANGES] = SERVICE_REPLICATE_CHANGES,
+    [MESSAGE_ACK] = SERVICE_REPLICATE_ACK,     [MESSAGE_REFUSE] = SERVICE_REPLICATE_REFUSE,
+    [MESSAGE_PING] = SERVICE_REPLICATE_PING};
 
-/* The service for a note with a single change. The assignment names four of them. */
+/* The service for a message with a single change. The assignment names four of them. */
 static enum chat_service service_of_change(enum change_type type)
 {
     switch (type) {
@@ -113,93 +113,107 @@ static enum chat_service service_of_change(enum change_type type)
     }
 }
 
-struct chat_message message_from_note(const struct replication_note *note)
+/* On the wire, `counted` and `ack_ms` each stand for two fields, depending on the service. */
+struct chat_message message_from_replication(const struct replication_message *source)
 {
-    bool single = note->type == NOTE_CHANGES && !note->whole && note->changes.count == 1;
-    enum chat_service service =
-        single ? service_of_change(note->changes.items[0]->type) : note_services[note->type];
+    const struct changes_fields *changes = &source->changes;
+    struct chat_message message = {.service = replication_services[source->type],
+                                   .from = source->from,
+                                   .epoch = source->epoch,
+                                   .seq = source->seq,
+                                   .last_epoch = source->last_epoch,
+                                   .stores_idle = source->stores_idle_sets,
+                                   .idle_epoch = source->idle_set.epoch,
+                                   .idle_seq = source->idle_set.seq,
+                                   .idle_set = (int64_t)(source->idle_set.servers >> 1)};
 
-    return (struct chat_message){.service = service,
-                                 .status = note->type == NOTE_ACK ? STATUS_OK : STATUS_NONE,
-                                 .from = note->from,
-                                 .epoch = note->epoch,
-                                 .seq = note->seq,
-                                 .last_epoch = note->last_epoch,
-                                 .committed = note->committed,
-                                 .counted = note->counted,
-                                 .ack_ms = note->ack_ms,
-                                 .stores_idle = note->stores_idle_sets,
-                                 .idle_epoch = note->idle_set.epoch,
-                                 .idle_seq = note->idle_set.seq,
-                                 .idle_set = (int64_t)(note->idle_set.servers >> 1),
-                                 .whole = note->whole,
-                                 .after_seq = note->after_seq,
-                                 .after_epoch = note->after_epoch,
-                                 .changes = note->changes};
+    if (source->type == MESSAGE_ANSWER) {
+        message.committed = source->answer.committed;
+        message.counted = source->answer.vouches;
+    } else if (source->type == MESSAGE_CHANGES) {
+        message.changes = changes->list;
+        message.after_seq = changes->after_seq;
+        message.after_epoch = changes->after_epoch;
+        message.whole = changes->from_start;
+        if (changes->list.count == 1 && !changes->from_start) {
+            message.service = service_of_change(changes->list.items[0]->type);
+        }
+    } else if (source->type == MESSAGE_ACK) {
+        message.status = STATUS_OK;
+        message.ack_ms = source->ack.sent_ms;
+    } else if (source->type == MESSAGE_PING) {
+        message.committed = source->ping.committed;
+        message.counted = source->ping.gets_changes;
+        message.ack_ms = source->ping.in_sync_at_ms;
+    }
+    return message;
 }
 
-bool note_from_message(const struct chat_message *message, struct replication_note *note)
+bool replication_from_message(const struct chat_message *message, struct replication_message *result)
 {
-    enum replication_note_type type = NOTE_CHANGES;
+    enum replication_message_type type = MESSAGE_CHANGES;
 
     if (message->status == STATUS_ERROR || message->service < SERVICE_REPLICATE_LOGIN ||
         message->service > SERVICE_REPLICATE_PING) {
         return false;
     }
-    for (enum replication_note_type other = NOTE_ASK; other <= NOTE_PING; other++) {
-        if (note_services[other] == message->service) {
+    for (enum replication_message_type other = MESSAGE_ASK; other <= MESSAGE_PING; other++) {
+        if (replication_services[other] == message->service) {
             type = other;
         }
     }
-    *note = (struct replication_note){.type = type,
-                                      .from = (unsigned)message->from,
-                                      .epoch = message->epoch,
-                                      .seq = message->seq,
-                                      .last_epoch = message->last_epoch,
-                                      .committed = message->committed,
-                                      .counted = message->counted,
-                                      .ack_ms = message->ack_ms,
-                                      .stores_idle_sets = message->stores_idle,
-                                      .idle_set = {message->idle_epoch, message->idle_seq,
-                                                   (uint64_t)message->idle_set << 1},
-                                      .whole = message->whole,
-                                      .after_seq = message->after_seq,
-                                      .after_epoch = message->after_epoch,
-                                      .changes = message->changes};
+    *result = (struct replication_message){.type = type,
+                                           .from = (unsigned)message->from,
+                                           .epoch = message->epoch,
+                                           .seq = message->seq,
+                                           .last_epoch = message->last_epoch,
+                                           .stores_idle_sets = message->stores_idle,
+                                           .idle_set = {message->idle_epoch, message->idle_seq,
+                                                        (uint64_t)message->idle_set << 1}};
+    if (type == MESSAGE_ANSWER) {
+        result->answer = (struct answer_fields){message->committed, message->counted};
+    } else if (type == MESSAGE_CHANGES) {
+        result->changes = (struct changes_fields){message->changes, message->after_seq, message->after_epoch,
+                                                  message->whole};
+    } else if (type == MESSAGE_ACK) {
+        result->ack.sent_ms = message->ack_ms;
+    } else if (type == MESSAGE_PING) {
+        result->ping = (struct ping_fields){message->committed, message->counted, message->ack_ms};
+    }
     return true;
 }
 
-/* ---- notices of the coordination ---- */
+/* ---- messages of the coordination ---- */
 
 /* The encoder skips the fields that the service does not have. */
-struct chat_message message_from_notice(const struct notice *notice, struct text self)
+struct chat_message message_from_coordination(const struct coordination_message *source, struct text self)
 {
-    enum chat_service service = notice->type == NOTICE_COORDINATOR ? SERVICE_SERVERS : SERVICE_ELECTION;
+    enum chat_service service = source->type == MESSAGE_COORDINATOR ? SERVICE_SERVERS : SERVICE_ELECTION;
 
     return (struct chat_message){.service = service,
-                                 .from = notice->from,
-                                 .epoch = notice->epoch,
+                                 .from = source->from,
+                                 .epoch = source->epoch,
                                  .coordinator = service == SERVICE_SERVERS ? self : (struct text){0},
                                  .election = text_of("OK")};
 }
 
-bool notice_from_message(const struct chat_message *message, enum chat_direction direction,
-                         struct notice *notice)
+bool coordination_from_message(const struct chat_message *message, enum chat_direction direction,
+                               struct coordination_message *result)
 {
     bool answers = direction == CHAT_ANSWER;
 
     if (message->status == STATUS_ERROR) {
         return false;
     }
-    *notice = (struct notice){.from = (unsigned)message->from, .epoch = message->epoch};
+    *result = (struct coordination_message){.from = (unsigned)message->from, .epoch = message->epoch};
     if (message->service == SERVICE_ELECTION) {
-        notice->type = answers ? NOTICE_ELECTION_OK : NOTICE_ELECTION;
+        result->type = answers ? MESSAGE_ELECTION_OK : MESSAGE_ELECTION;
     } else if (message->service == SERVICE_SERVERS && !answers) {
-        notice->type = NOTICE_COORDINATOR;
+        result->type = MESSAGE_COORDINATOR;
     } else {
         return false;
     }
-    return notice->from != NO_SERVER;
+    return result->from != NO_SERVER;
 }
 
 /* ---- pages of names ---- */
@@ -256,20 +270,20 @@ static int64_t rank_of(const struct chat_ranks *list, struct text name)
     return 0;
 }
 
-struct notice notice_from_list(const struct chat_ranks *list, const struct text *names, unsigned count,
-                               unsigned self)
+struct coordination_message coordination_from_list(const struct chat_ranks *list, const struct text *names,
+                                                   unsigned count, unsigned self)
 {
-    struct notice notice = {.type = NOTICE_LIST};
+    struct coordination_message result = {.type = MESSAGE_LIST};
     int64_t own_rank = rank_of(list, names[self]);
 
     for (unsigned number = 1; number <= count; number++) {
         int64_t rank = rank_of(list, names[number]);
         if (rank > 0) {
-            notice.servers |= SERVER_BIT(number);
+            result.servers |= SERVER_BIT(number);
         }
         if (rank > 0 && own_rank > 0 && (rank < own_rank) != (number < self)) {
-            notice.swapped |= SERVER_BIT(number);
+            result.swapped |= SERVER_BIT(number);
         }
     }
-    return notice;
+    return result;
 }

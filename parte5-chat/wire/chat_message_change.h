@@ -1,5 +1,6 @@
-/* Conversions between messages and the types of the rules: changes, replication notes and coordination
- * notices. A converted value borrows the texts and changes of its source, and must not be freed. */
+/* Conversions between the messages on the wire and the types of the rules: changes, and the messages of the
+ * replication and the coordination. A converted value borrows the texts and changes of its source, and must
+ * not be freed. */
 #ifndef ORDEM_CHAT_MESSAGE_CHANGE_H
 #define ORDEM_CHAT_MESSAGE_CHANGE_H
 
@@ -29,18 +30,18 @@ size_t history_that_fits(struct change *const *changes, size_t count, enum chat_
 void change_to_json(const struct change *change, struct buffer *out);
 int change_from_json(struct text json, struct change *fields, struct buffer *unpacked, struct error *error);
 
-struct chat_message message_from_note(const struct replication_note *note);
+struct chat_message message_from_replication(const struct replication_message *source);
 
-/* Returns false if the message is not a note. */
-bool note_from_message(const struct chat_message *message, struct replication_note *note);
+/* Returns false if the message is not for the replication. */
+bool replication_from_message(const struct chat_message *message, struct replication_message *result);
 
-/* Converts NOTICE_ELECTION, NOTICE_ELECTION_OK (a CHAT_ANSWER) or NOTICE_COORDINATOR. `self` is the sender's
- * name. */
-struct chat_message message_from_notice(const struct notice *notice, struct text self);
+/* Converts MESSAGE_ELECTION, MESSAGE_ELECTION_OK (a CHAT_ANSWER) or MESSAGE_COORDINATOR. `self` is the
+ * sender's name. */
+struct chat_message message_from_coordination(const struct coordination_message *source, struct text self);
 
-/* Converts those three notices and NOTICE_LIST. Returns false for other messages, and without `from`. */
-bool notice_from_message(const struct chat_message *message, enum chat_direction direction,
-                         struct notice *notice);
+/* Converts those three messages and MESSAGE_LIST. Returns false for other messages, and without `from`. */
+bool coordination_from_message(const struct chat_message *message, enum chat_direction direction,
+                               struct coordination_message *result);
 
 /* Adds one page of users or channels to the answer, and sets `more`. The caller frees the answer.
  * ERROR_FIELD_VALUE: `after` is unknown. */
@@ -48,7 +49,7 @@ int names_answer(const struct chat *chat, const struct chat_message *request, st
                  struct error *error);
 
 /* Reads the reference server's list for server `self`. `names` are those of the servers 1 to `count`. */
-struct notice notice_from_list(const struct chat_ranks *list, const struct text *names, unsigned count,
-                               unsigned self);
+struct coordination_message coordination_from_list(const struct chat_ranks *list, const struct text *names,
+                                                   unsigned count, unsigned self);
 
 #endif

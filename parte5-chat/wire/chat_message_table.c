@@ -19,9 +19,9 @@ const struct field chat_fields[FIELD_COUNT] = {
 #define BIT(code)    (UINT64_C(1) << FIELD_CODE_##code)
 #define ALWAYS       (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
 #define ALL_ANSWERS  (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
-#define NOTE         (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
+#define REPLICATION  (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
 #define IDLE         (BIT(STORES_IDLE) | BIT(IDLE_EPOCH) | BIT(IDLE_SEQ) | BIT(IDLE_SET))
-#define NOTE_CHANGES (NOTE | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
+#define WITH_CHANGES (REPLICATION | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
 /* No receiver acts on a `timestamp`, or on the `coordinator` of an election. A chat without passwords ignores
  * `token` and `password`, and a chat with passwords refuses a request that lacks them. */
@@ -122,29 +122,29 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
                                 .answer_optional = BIT(MESSAGE)};
 
     case SERVICE_REPLICATE_LOGIN:
-        return (struct service){"replicate_login", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_login", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_CHANNEL:
-        return (struct service){"replicate_channel", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_channel", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_PUBLISH:
-        return (struct service){"replicate_publish", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_publish", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_MESSAGE:
-        return (struct service){"replicate_message", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_message", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_CHANGES:
-        return (struct service){"replicate_changes", .request = NOTE_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_changes", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_ASK:
-        return (struct service){"replicate_ask", .request = NOTE, .request_optional = IDLE};
+        return (struct service){"replicate_ask", .request = REPLICATION, .request_optional = IDLE};
     case SERVICE_REPLICATE_ANSWER:
-        return (struct service){"replicate_answer", .request = NOTE,
+        return (struct service){"replicate_answer", .request = REPLICATION,
                                 .request_optional = BIT(COUNTED) | BIT(COMMITTED) | IDLE};
     case SERVICE_REPLICATE_FETCH:
-        return (struct service){"replicate_fetch", .request = NOTE};
+        return (struct service){"replicate_fetch", .request = REPLICATION};
     case SERVICE_REPLICATE_ACK:
-        return (struct service){"replicate_ack", .request = NOTE | BIT(STATUS),
+        return (struct service){"replicate_ack", .request = REPLICATION | BIT(STATUS),
                                 .request_optional = BIT(SAID)};
     case SERVICE_REPLICATE_REFUSE:
-        return (struct service){"replicate_refuse", .request = NOTE};
+        return (struct service){"replicate_refuse", .request = REPLICATION};
     case SERVICE_REPLICATE_PING:
-        return (struct service){"replicate_ping", .request = NOTE | BIT(COMMITTED) | BIT(COUNTED),
+        return (struct service){"replicate_ping", .request = REPLICATION | BIT(COMMITTED) | BIT(COUNTED),
                                 .request_optional = BIT(SAID) | IDLE};
     case SERVICE_ERROR:
     case SERVICE_COUNT:

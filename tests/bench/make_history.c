@@ -38,7 +38,7 @@ static void write_change(struct change fields)
 {
     struct uuid id = uuid_new();
 
-    if (fields.type != CHANGE_REIGN) {
+    if (fields.type != CHANGE_IN_SYNC_SET) {
         fields.request_id = text_of(id.text);
     }
     fields.seq = ++writing.seq;
@@ -67,7 +67,7 @@ int main(int argc, char **argv)
     check(store_open(&writing.store, argv[2], store_names, &log, &writing.chat, &error), &error);
     store_promise(&writing.store, FIRST_EPOCH);
 
-    write_change((struct change){.type = CHANGE_REIGN});
+    write_change((struct change){.type = CHANGE_IN_SYNC_SET});
     write_change((struct change){.type = CHANGE_LOGIN, .user = text_of("ana")});
     write_change((struct change){.type = CHANGE_CHANNEL, .user = text_of("ana"), .target = text_of("bench")});
     for (unsigned long i = 0; i < count; i++) {

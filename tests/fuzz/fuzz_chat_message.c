@@ -13,15 +13,15 @@ static void encode(const struct chat_message *message, enum chat_direction direc
 /* Whatever a message converts to must be within the limits of the rules. */
 static void convert_for_the_rules(const struct chat_message *message, enum chat_direction direction)
 {
-    struct replication_note note;
-    struct notice notice;
+    struct replication_message replication;
+    struct coordination_message coordination;
     struct change change;
 
-    if (note_from_message(message, &note)) {
-        assert(note.from <= SERVERS_MAX && note.changes.count <= REPLICATION_CHANGES_MAX);
+    if (replication_from_message(message, &replication)) {
+        assert(replication.from <= SERVERS_MAX && replication.changes.list.count <= REPLICATION_CHANGES_MAX);
     }
-    if (notice_from_message(message, direction, &notice)) {
-        assert(notice.from <= SERVERS_MAX);
+    if (coordination_from_message(message, direction, &coordination)) {
+        assert(coordination.from <= SERVERS_MAX);
     }
     if (change_from_request(message, &change)) {
         assert(text_is_utf8(change.body) && !text_has_control(change.target));

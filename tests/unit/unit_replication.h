@@ -1,4 +1,4 @@
-/* Shared by the tests of the replication: one server, the notes that it receives and the actions that it
+/* Shared by the tests of the replication: one server, the messages that it receives and the actions that it
  * returns. */
 #ifndef ORDEM_UNIT_REPLICATION_H
 #define ORDEM_UNIT_REPLICATION_H
@@ -43,10 +43,10 @@ static inline int teardown(void **state)
     return 0;
 }
 
-static inline void receive(struct fixture *f, struct replication_note note)
+static inline void receive(struct fixture *f, struct replication_message message)
 {
-    replication_hear(&f->replication, &note, f->now_ms, &f->out);
-    change_list_free(&note.changes);
+    replication_hear(&f->replication, &message, f->now_ms, &f->out);
+    change_list_free(&message.changes.list);
 }
 
 static inline void pass_time(struct fixture *f, uint64_t ms)
@@ -69,14 +69,14 @@ static inline unsigned count_actions(const struct fixture *f, enum replication_a
     return found;
 }
 
-/* Counts the notes of this type that the server has sent to the peer `to`. */
-static inline unsigned count_sent(const struct fixture *f, unsigned to, enum replication_note_type type)
+/* Counts the messages of this type that the server has sent to the peer `to`. */
+static inline unsigned count_sent(const struct fixture *f, unsigned to, enum replication_message_type type)
 {
     unsigned found = 0;
 
     for (size_t i = 0; i < f->out.count; i++) {
         const struct replication_action *action = &f->out.items[i];
-        if (action->type == REPLICATION_SEND && action->to == to && action->note.type == type) {
+        if (action->type == REPLICATION_SEND && action->to == to && action->message.type == type) {
             found++;
         }
     }
@@ -91,11 +91,13 @@ static inline void name_servers(struct fixture *f)
     f->replication.options.names = names;
 }
 
-/* A peer answers the server's takeover. It `vouches` if it was in sync in the previous reign. */
+/* A peer answers the server's takeover. It `vouches` if it was in sync in the previous epoch. */
 static inline void answer(struct fixture *f, unsigned from, bool vouches)
 {
-    receive(f, (struct replication_note){
-                   .type = NOTE_ANSWER, .from = from, .epoch = f->replication.epoch, .counted = vouches});
+    receive(f, (struct replication_message){.type = MESSAGE_ANSWER,
+                                            .from = from,
+                                            .epoch = f->replication.epoch,
+                                            .answer.vouches = vouches});
 }
 
 static inline void clear_actions(struct fixture *f)
@@ -118,40 +120,40 @@ static inline int submit(struct fixture *f, unsigned request)
 
 static inline void acknowledge(struct fixture *f, unsigned from, int64_t seq)
 {
-    receive(f, (struct replication_note){
-                   .type = NOTE_ACK, .from = from, .epoch = EPOCH, .seq = seq, .last_epoch = EPOCH});
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_ACK, .from = from, .epoch = EPOCH, .seq = seq, .last_epoch = EPOCH});
 }
 
 /* Makes the server the primary, with both peers in sync and its first change acknowledged. */
 static inline void lead(struct fixture *f)
 {
     replication_lead(&f->replication, EPOCH, &f->out);
-    receive(f, (struct replication_note){.type = NOTE_ANSWER, .from = 2, .epoch = EPOCH});
+    receive(f, (struct replication_message){.type = MESSAGE_ANSWER, .from = 2, .epoch = EPOCH});
     assert_int_equal(count_actions(f, REPLICATION_LEADING), 0);
-    receive(f, (struct replication_note){.type = NOTE_ANSWER, .from = 3, .epoch = EPOCH});
+    receive(f, (struct replication_message){.type = MESSAGE_ANSWER, .from = 3, .epoch = EPOCH});
     assert_int_equal(count_actions(f, REPLICATION_LEADING), 1);
     acknowledge(f, 2, 1);
     acknowledge(f, 3, 1);
     clear_actions(f);
 }
 
-/* Returns a note with one change, as a primary sends it. */
-static inline struct replication_note changes_note(unsigned from, int64_t epoch, int64_t after_seq,
-                                                   int64_t after_epoch)
+/* Returns a message with one change, as a primary sends it. */
+static inline struct replication_message changes_message(unsigned from, int64_t epoch, int64_t after_seq,
+                                                         int64_t after_epoch)
 {
-    struct replication_note note = {.type = NOTE_CHANGES,
-                                    .from = from,
-                                    .epoch = epoch,
-                                    .seq = after_seq + 1,
-                                    .last_epoch = epoch,
-                                    .after_seq = after_seq,
-                                    .after_epoch = after_epoch};
+    struct replication_message message = {.type = MESSAGE_CHANGES,
+                                          .from = from,
+                                          .epoch = epoch,
+                                          .seq = after_seq + 1,
+                                          .last_epoch = epoch,
+                                          .changes.after_seq = after_seq,
+                                          .changes.after_epoch = after_epoch};
     struct change *change =
-        change_new(&(struct change){.type = CHANGE_REIGN, .seq = after_seq + 1, .epoch = epoch});
+        change_new(&(struct change){.type = CHANGE_IN_SYNC_SET, .seq = after_seq + 1, .epoch = epoch});
 
-    change_list_add(&note.changes, change);
+    change_list_add(&message.changes.list, change);
     change_unref(change);
-    return note;
+    return message;
 }
 
 /* Ticks on a machine that pauses often: it runs for 50 ms, and then pauses for 150 ms. */

@@ -68,28 +68,28 @@ static inline struct lock swap_lock(struct fixture *f, unsigned self, struct loc
     return holds;
 }
 
-static inline void expect_lock(struct lock lock, unsigned owner, int64_t fence, int64_t beat)
+static inline void expect_lock(struct lock lock, unsigned owner, int64_t epoch, int64_t beat)
 {
     assert_int_equal(lock.owner, owner);
-    assert_int_equal(lock.fence, fence);
+    assert_int_equal(lock.epoch, epoch);
     assert_int_equal(lock.beat, beat);
 }
 
-/* Takes the lock in its current state, and begins the next reign. */
+/* Takes the lock in its current state, and begins the next epoch. */
 static inline void lead(struct fixture *f, unsigned self)
 {
     struct lock found = read_lock(f, self);
-    struct lock wanted = {self, found.fence + 1, 0};
+    struct lock wanted = {self, found.epoch + 1, 0};
 
-    expect_lock(swap_lock(f, self, found, wanted), self, wanted.fence, 0);
+    expect_lock(swap_lock(f, self, found, wanted), self, wanted.epoch, 0);
 }
 
-/* The path of the file `name` in the folder of a reign. With an empty name, the path of that folder. */
-static inline void path_of(const struct fixture *f, int64_t fence, const char *name, char path[PATH_MAX])
+/* The path of the file `name` in the folder of an epoch. With an empty name, the path of that folder. */
+static inline void path_of(const struct fixture *f, int64_t epoch, const char *name, char path[PATH_MAX])
 {
     const char *separator = name[0] != '\0' ? "/" : "";
 
-    snprintf(path, PATH_MAX, "%s/reign-%lld%s%s", f->folder, (long long)fence, separator, name);
+    snprintf(path, PATH_MAX, "%s/reign-%lld%s%s", f->folder, (long long)epoch, separator, name);
 }
 
 static inline void write_file(const char *path, struct text bytes)

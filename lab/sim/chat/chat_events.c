@@ -38,7 +38,7 @@ void chat_free_events(struct chat_event *events)
 {
     for (struct chat_event *event = events, *next; event != NULL; event = next) {
         next = event->next;
-        change_list_free(&event->note.changes);
+        change_list_free(&event->replication.changes.list);
         replication_actions_free(&event->commit.actions);
         change_unref(event->change);
         free(event);
@@ -65,7 +65,8 @@ struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned t
 {
     /* A write to the volume can take longer than a lease. */
     bool is_slow = event->kind == EVENT_COMMIT && to == CHAT_VOLUME && chat_fails(world, 50);
-    bool is_quick = world->quick_lock && event->kind != EVENT_COMMIT && (from == CHAT_VOLUME || to == CHAT_VOLUME);
+    bool is_quick =
+        world->quick_lock && event->kind != EVENT_COMMIT && (from == CHAT_VOLUME || to == CHAT_VOLUME);
     uint64_t at_ms = world->now_ms + 1 + random_below(&world->random, is_quick ? 2 : CHAT_DELAY_MS);
     uint64_t *last_ms = &world->last_ms[from][to];
 
@@ -84,8 +85,9 @@ struct chat_event *chat_send(struct chat_world *world, unsigned from, unsigned t
     return sent;
 }
 
-void chat_send_note(struct chat_world *world, unsigned from, struct replication_action *action)
+void chat_send_replication(struct chat_world *world, unsigned from, struct replication_action *action)
 {
-    chat_send(world, from, action->to, &(struct chat_event){.kind = EVENT_NOTE, .note = action->note});
-    action->note = (struct replication_note){0}; /* the event owns it now */
+    chat_send(world, from, action->to,
+              &(struct chat_event){.kind = EVENT_REPLICATION, .replication = action->message});
+    action->message = (struct replication_message){0}; /* the event owns it now */
 }

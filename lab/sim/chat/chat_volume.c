@@ -1,7 +1,7 @@
 /* The simulated volume of the chat, with leader.lock and the files that the leader writes.
  *
  * As in server_shared.c, the leader's replication has no peers. The leader loads the files when it takes
- * over, and answers a client only after the volume has stored the change under a valid fencing number. */
+ * over, and answers a client only after the volume has stored the change in the current epoch. */
 #include "lab/sim/chat/chat_world.h"
 
 /* Reads the lock, or swaps it if it is as the server found it. The answer has the lock. */
@@ -11,14 +11,15 @@ static void handle_lock(struct chat_world *world, const struct chat_event *event
     struct lock *lock = &world->volume.lock;
 
     if (action->type == COORDINATION_SWAP_LOCK && lock_equal(lock, &action->found)) {
-        if (action->wanted.fence < lock->fence) {
-            recorder_violation(CHAT_ONE_LEADER, _("the fencing number went back to %lld"),
-                               (long long)action->wanted.fence);
+        if (action->wanted.epoch < lock->epoch) {
+            recorder_violation(CHAT_ONE_LEADER, _("the epoch of leader.lock went back to %lld"),
+                               (long long)action->wanted.epoch);
         }
         *lock = action->wanted;
-        lease_admits(&world->volume.fence, lock->fence);
+        lease_admits(&world->volume.epoch, lock->epoch);
     }
-    const struct chat_event answer = {.kind = EVENT_NOTICE, .notice = {.type = NOTICE_LOCK, .lock = *lock}};
+    const struct chat_event answer = {.kind = EVENT_COORDINATION,
+                                      .coordination = {.type = MESSAGE_LOCK, .lock = *lock}};
     chat_send(world, CHAT_VOLUME, event->from, &answer)->life = event->life; /* a crash since then loses it */
 }
 
@@ -29,7 +30,8 @@ void chat_volume_load(const struct chat_world *world, struct chat_server *server
 }
 
 /* Takes the list over. A commit may be slow, and may reach the volume after the server has crashed. */
-void chat_volume_commit(struct chat_world *world, struct chat_server *server, struct replication_actions *list)
+void chat_volume_commit(struct chat_world *world, struct chat_server *server,
+                        struct replication_actions *list)
 {
     const struct chat_event event = {.kind = EVENT_COMMIT, .commit = {server->replication.epoch, *list}};
 
@@ -43,10 +45,9 @@ static void store(struct chat_world *world, const struct chat_event *event, stru
 {
     struct chat_volume *volume = &world->volume;
 
-    if (event->commit.epoch < volume->lock.fence) {
-        recorder_violation(CHAT_ONE_LEADER,
-                           _("server%u wrote with fencing number %lld after %lld was issued"), event->from,
-                           (long long)event->commit.epoch, (long long)volume->lock.fence);
+    if (event->commit.epoch < volume->lock.epoch) {
+        recorder_violation(CHAT_ONE_LEADER, _("server%u wrote in epoch %lld after epoch %lld had begun"),
+                           event->from, (long long)event->commit.epoch, (long long)volume->lock.epoch);
     } else {
         chat_apply(&volume->chat, change);
     }
@@ -56,10 +57,10 @@ static void store(struct chat_world *world, const struct chat_event *event, stru
 static void handle_commit(struct chat_world *world, struct chat_event *event)
 {
     struct replication_actions *actions = &event->commit.actions;
-    struct chat_event answer = {.kind = EVENT_NOTICE,
-                                .notice = {.type = NOTICE_DEPOSED, .epoch = event->commit.epoch}};
+    struct chat_event answer = {.kind = EVENT_COORDINATION,
+                                .coordination = {.type = MESSAGE_DEPOSED, .epoch = event->commit.epoch}};
 
-    if (lease_admits(&world->volume.fence, event->commit.epoch) ||
+    if (lease_admits(&world->volume.epoch, event->commit.epoch) ||
         world->options.variant == CHAT_NO_FENCING) {
         for (size_t i = 0; i < actions->count; i++) {
             if (actions->items[i].type == REPLICATION_RECORD) {

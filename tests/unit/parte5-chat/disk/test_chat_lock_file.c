@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-static void only_one_of_two_servers_gets_a_fencing_number(void **state)
+static void only_one_of_two_servers_gets_an_epoch(void **state)
 {
     struct fixture *f = *state;
     struct lock unowned = read_lock(f, 1);
@@ -72,7 +72,7 @@ static void a_released_or_removed_lock_keeps_the_number(void **state)
     assert_int_equal(unlink(path), 0); /* by hand */
     expect_lock(swap_lock(f, 2, (struct lock){2, 2, 0}, (struct lock){2, 2, 1}), NO_SERVER, 2, 0);
     lead(f, 3);
-    assert_int_equal(read_lock(f, 1).fence, 3);
+    assert_int_equal(read_lock(f, 1).epoch, 3);
 }
 
 static void folders_without_a_valid_number_are_ignored(void **state)
@@ -86,10 +86,10 @@ static void folders_without_a_valid_number_are_ignored(void **state)
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         snprintf(path, sizeof path, "%s/%s", f->folder, names[i]);
         assert_int_equal(mkdir(path, 0777), 0);
-        assert_int_equal(reign_number(names[i]), 0);
+        assert_int_equal(volume_epoch_of(names[i]), 0);
     }
     lead(f, 1);
-    assert_int_equal(read_lock(f, 2).fence, 1);
+    assert_int_equal(read_lock(f, 2).epoch, 1);
 }
 
 /* Reads and takeovers fail until the owner's renewal repairs the file. */
@@ -180,7 +180,7 @@ static void a_randomly_changed_lock_is_refused_or_valid(void **state)
         if (lock_file_read(&f->files[2], &lock, &f->error) != 0) {
             refused++;
         } else {
-            assert_int_equal(lock.fence, 1);
+            assert_int_equal(lock.epoch, 1);
             assert_in_range(lock.beat, 0, EPOCH_MAX);
             assert_int_not_equal(lock.owner, NO_SERVER);
         }
@@ -188,19 +188,19 @@ static void a_randomly_changed_lock_is_refused_or_valid(void **state)
     assert_in_range(refused, 1000, 2999);
 }
 
-enum { LAST_FENCE = 40 };
+enum { LAST_EPOCH = 40 };
 
-/* In a child process: takes the lock repeatedly, and writes each fencing number that it wins to the pipe. */
+/* In a child process: takes the lock repeatedly, and writes each epoch that it wins to the pipe. */
 static void take_again_and_again(struct fixture *f, unsigned self, int pipe_end)
 {
     struct lock found;
 
-    while (lock_file_read(&f->files[self], &found, NULL) == 0 && found.fence < LAST_FENCE) {
-        struct lock wanted = {self, found.fence + 1, 0};
+    while (lock_file_read(&f->files[self], &found, NULL) == 0 && found.epoch < LAST_EPOCH) {
+        struct lock wanted = {self, found.epoch + 1, 0};
         struct lock holds;
         bool won = lock_file_swap(&f->files[self], &found, &wanted, &holds, NULL) == 0 &&
-                   holds.owner == self && holds.fence == wanted.fence;
-        if (won && write(pipe_end, &holds.fence, sizeof holds.fence) < 0) {
+                   holds.owner == self && holds.epoch == wanted.epoch;
+        if (won && write(pipe_end, &holds.epoch, sizeof holds.epoch) < 0) {
             _exit(1);
         }
     }
@@ -211,9 +211,9 @@ static void no_number_is_given_out_twice(void **state)
 {
     struct fixture *f = *state;
     int ends[2];
-    int64_t fence;
+    int64_t epoch;
     int64_t last;
-    bool given[LAST_FENCE + 1] = {false};
+    bool given[LAST_EPOCH + 1] = {false};
 
     assert_int_equal(pipe(ends), 0);
     for (unsigned i = 1; i <= SERVERS; i++) {
@@ -225,10 +225,10 @@ static void no_number_is_given_out_twice(void **state)
     }
 
     close(ends[1]);
-    while (read(ends[0], &fence, sizeof fence) == sizeof fence) {
-        assert_in_range(fence, 1, LAST_FENCE);
-        assert_false(given[fence]);
-        given[fence] = true;
+    while (read(ends[0], &epoch, sizeof epoch) == sizeof epoch) {
+        assert_in_range(epoch, 1, LAST_EPOCH);
+        assert_false(given[epoch]);
+        given[epoch] = true;
     }
     close(ends[0]);
 
@@ -237,10 +237,10 @@ static void no_number_is_given_out_twice(void **state)
         assert_true(wait(&status) > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0);
     }
     assert_int_equal(lock_file_last(&f->files[1], &last, &f->error), 0);
-    assert_int_equal(last, LAST_FENCE);
+    assert_int_equal(last, LAST_EPOCH);
 }
 
-UNIT_MAIN(TEST(only_one_of_two_servers_gets_a_fencing_number),
+UNIT_MAIN(TEST(only_one_of_two_servers_gets_an_epoch),
           TEST(a_renewal_blocks_a_takeover_and_a_late_renewal_changes_nothing),
           TEST(a_restarted_server_does_not_own_its_old_lock),
           TEST(only_one_of_two_servers_with_the_same_name_leads),

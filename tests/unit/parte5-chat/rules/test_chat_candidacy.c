@@ -24,7 +24,7 @@ static int setup(void **state)
 
 static void pass_time(uint64_t ms, uint64_t listed, uint64_t list_timeout_ms, uint64_t in_touch)
 {
-    const struct notice list = {NOTICE_LIST, .servers = listed, .timeout_ms = list_timeout_ms};
+    const struct coordination_message list = {MESSAGE_LIST, .servers = listed, .timeout_ms = list_timeout_ms};
     struct coordinations out = {0};
 
     for (uint64_t end_ms = now_ms + ms; now_ms < end_ms; now_ms += TICK_MS) {

@@ -1,4 +1,4 @@
-/* parte5-chat/rules/bully, lease and reference: the notices and actions of one server. */
+/* parte5-chat/rules/bully, lease and reference: the messages and actions of one server. */
 #include "parte5-chat/rules/bully.h"
 #include "parte5-chat/rules/lease.h"
 #include "parte5-chat/rules/reference.h"
@@ -43,15 +43,16 @@ static void begin_bully(struct bully *bully, unsigned self)
 /* The reference server reports which servers are alive. */
 static void receive_list(struct bully *bully, uint64_t servers, uint64_t now_ms, struct coordinations *out)
 {
-    bully_hear(bully, &(struct notice){.type = NOTICE_LIST, .servers = servers}, now_ms, out);
+    bully_hear(bully, &(struct coordination_message){.type = MESSAGE_LIST, .servers = servers}, now_ms, out);
 }
 
 /* The server `from` announces that it leads. */
 static void receive_coordinator(struct bully *bully, unsigned from, int64_t epoch, uint64_t now_ms,
                                 struct coordinations *out)
 {
-    bully_hear(bully, &(struct notice){.type = NOTICE_COORDINATOR, .from = from, .epoch = epoch}, now_ms,
-               out);
+    bully_hear(bully,
+               &(struct coordination_message){.type = MESSAGE_COORDINATOR, .from = from, .epoch = epoch},
+               now_ms, out);
 }
 
 /* Ticks as a server does, until `until_ms` or until the rule returns an action. */
@@ -94,7 +95,7 @@ static void without_a_reference_server_the_strongest_that_answers_leads(void **s
     assert_int_equal(now_ms, TIMEOUT_MS);
     EXPECT(&out, COORDINATION_SEND, COORDINATION_SEND);
 
-    bully_hear(&bully, &(struct notice){.type = NOTICE_ELECTION_OK, .from = 2}, now_ms, &out);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_ELECTION_OK, .from = 2}, now_ms, &out);
     now_ms = bully_wait(&bully, now_ms, now_ms + TIMEOUT_MS - 50, &out);
     expect_nothing(&out); /* it waits for server2 to lead, and asks again when server2 does not */
 
@@ -130,12 +131,13 @@ static void a_weaker_server_is_told_to_end_its_election(void **state)
     struct coordinations out = {0};
 
     begin_bully(&bully, 2);
-    bully_hear(&bully, &(struct notice){.type = NOTICE_ELECTION, .from = 3}, 0, &out);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_ELECTION, .from = 3}, 0, &out);
     EXPECT(&out, COORDINATION_SEND);
     assert_int_equal(out.items[0].to, 3);
-    assert_int_equal(out.items[0].notice.type, NOTICE_ELECTION_OK);
-    bully_hear(&bully, &(struct notice){.type = NOTICE_ELECTION, .from = 1}, 0, &out);
-    bully_hear(&bully, &(struct notice){.type = NOTICE_ELECTION, .from = 4000000000U}, 0, &out);
+    assert_int_equal(out.items[0].message.type, MESSAGE_ELECTION_OK);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_ELECTION, .from = 1}, 0, &out);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_ELECTION, .from = 4000000000U}, 0,
+               &out);
     expect_nothing(&out);
     coordination_free(&out);
 }
@@ -173,7 +175,8 @@ static void a_later_epoch_ends_a_reign_and_an_earlier_one_does_not(void **state)
 static void a_deposed_leader_leaves_the_takeover_to_a_stronger_server(void **state)
 {
     (void)state;
-    const struct notice without_server1 = {.type = NOTICE_LIST, .servers = SERVER_BIT(2) | SERVER_BIT(3)};
+    const struct coordination_message without_server1 = {.type = MESSAGE_LIST,
+                                                         .servers = SERVER_BIT(2) | SERVER_BIT(3)};
     struct bully bully;
     struct coordinations out = {0};
 
@@ -182,7 +185,8 @@ static void a_deposed_leader_leaves_the_takeover_to_a_stronger_server(void **sta
     bully_tick(&bully, 50, &out);
     EXPECT(&out, COORDINATION_LEAD);
 
-    bully_hear(&bully, &(struct notice){.type = NOTICE_DEPOSED, .epoch = 2 * EPOCHS_APART + 1}, 60, &out);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_DEPOSED, .epoch = 2 * EPOCHS_APART + 1},
+               60, &out);
     EXPECT(&out, COORDINATION_STEP_DOWN);
     bully_wait(&bully, 50, 400, &out);
     expect_nothing(&out);
@@ -191,7 +195,8 @@ static void a_deposed_leader_leaves_the_takeover_to_a_stronger_server(void **sta
     bully_tick(&bully, 450, &out);
     EXPECT(&out, COORDINATION_LEAD);
 
-    bully_hear(&bully, &(struct notice){.type = NOTICE_DEPOSED, .epoch = 4 * EPOCHS_APART + 3}, 460, &out);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_DEPOSED, .epoch = 4 * EPOCHS_APART + 3},
+               460, &out);
     bully_tick(&bully, 500, &out); /* it does not wait for a weaker server */
     EXPECT(&out, COORDINATION_STEP_DOWN, COORDINATION_LEAD);
     coordination_free(&out);
@@ -212,8 +217,8 @@ static void implausible_epochs_and_unknown_servers_are_ignored(void **state)
     receive_coordinator(&bully, 2, EPOCH_MAX, 60, &out);
     receive_coordinator(&bully, 2, 1 << 30, 60, &out);
     receive_coordinator(&bully, 9, epoch + 64, 60, &out);
-    bully_hear(&bully, &(struct notice){.type = NOTICE_ELECTION, .from = 9}, 60, &out);
-    bully_hear(&bully, &(struct notice){.type = NOTICE_ELECTION_OK, .from = 9}, 60, &out);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_ELECTION, .from = 9}, 60, &out);
+    bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_ELECTION_OK, .from = 9}, 60, &out);
     expect_nothing(&out);
     assert_int_equal(bully.epoch, epoch);
     assert_true(epoch_is_credible(0, INT64_C(1) << 40)); /* a new process cannot know */
@@ -243,15 +248,16 @@ static void begin_lease(struct lease *lease)
     lease_init(lease, &(struct lease_options){.self = 1, .lease_ms = LEASE_MS, .drift_ppm = 1000}, 0);
 }
 
-/* Returns the notice that the lock file has this content. */
-static struct notice lock_holds(unsigned owner, int64_t fence, int64_t beat)
+/* Returns the message that the lock file has this content. */
+static struct coordination_message lock_holds(unsigned owner, int64_t fence, int64_t beat)
 {
-    return (struct notice){.type = NOTICE_LOCK, .lock = {owner, fence, beat}};
+    return (struct coordination_message){.type = MESSAGE_LOCK, .lock = {owner, fence, beat}};
 }
 
-static void receive(struct lease *lease, struct notice notice, uint64_t now_ms, struct coordinations *out)
+static void receive(struct lease *lease, struct coordination_message message, uint64_t now_ms,
+                    struct coordinations *out)
 {
-    lease_hear(lease, &notice, now_ms, out);
+    lease_hear(lease, &message, now_ms, out);
 }
 
 /* The server finds no lock file and takes the lease. It asks at 20 ms, and gets the answer at 60 ms. */
@@ -262,7 +268,7 @@ static void lead(struct lease *lease, struct coordinations *out)
     EXPECT(out, COORDINATION_READ_LOCK);
     receive(lease, lock_holds(NO_SERVER, 4, 9), 10, out);
     lease_tick(lease, 20, out);
-    assert_int_equal(out->items[0].wanted.fence, 5);
+    assert_int_equal(out->items[0].wanted.epoch, 5);
     EXPECT(out, COORDINATION_SWAP_LOCK);
     receive(lease, lock_holds(1, 5, 0), 60, out);
     assert_int_equal(out->items[0].epoch, 5);
@@ -307,7 +313,7 @@ static void a_late_renewal_does_not_extend_the_lease(void **state)
 
     receive(&lease, lock_holds(1, 5, 1), 5000 + LEASE_MS, &out);
     lease_tick(&lease, 5000 + 2 * LEASE_MS, &out);
-    assert_int_equal(out.items[0].wanted.fence, 6); /* and then uses a new fencing number */
+    assert_int_equal(out.items[0].wanted.epoch, 6); /* and then uses a new epoch */
     EXPECT(&out, COORDINATION_SWAP_LOCK);
     coordination_free(&out);
 }
@@ -370,7 +376,7 @@ static void a_leader_that_leaves_frees_the_lock(void **state)
     coordination_free(&out);
 }
 
-static void a_volume_refuses_stale_fencing_numbers(void **state)
+static void a_volume_refuses_stale_epochs(void **state)
 {
     (void)state;
     int64_t highest = 0;
@@ -442,6 +448,6 @@ UNIT_MAIN(cmocka_unit_test(the_lowest_live_rank_leads),
           cmocka_unit_test(a_leader_that_finds_another_owner_stops),
           cmocka_unit_test(a_follower_waits_longer_than_a_lease_and_from_the_last_renewal),
           cmocka_unit_test(a_leader_that_leaves_frees_the_lock),
-          cmocka_unit_test(a_volume_refuses_stale_fencing_numbers),
+          cmocka_unit_test(a_volume_refuses_stale_epochs),
           cmocka_unit_test(ranks_are_stable_and_silent_servers_leave_the_list),
           cmocka_unit_test(the_reference_server_refuses_invalid_names_and_too_many_servers))

@@ -9,18 +9,18 @@ static void extend(struct chat *chat, unsigned count, int64_t epoch)
 {
     for (unsigned i = 0; i < count; i++) {
         struct change *change = change_new(
-            &(struct change){.type = CHANGE_REIGN, .seq = chat_last_seq(chat) + 1, .epoch = epoch});
+            &(struct change){.type = CHANGE_IN_SYNC_SET, .seq = chat_last_seq(chat) + 1, .epoch = epoch});
         chat_apply(chat, change);
         change_unref(change);
     }
 }
 
-/* Finds a FETCH note among the actions. */
-static bool find_fetch(const struct fixture *f, struct replication_note *fetch)
+/* Finds a FETCH message among the actions. */
+static bool find_fetch(const struct fixture *f, struct replication_message *fetch)
 {
     for (size_t i = 0; i < f->out.count; i++) {
-        if (f->out.items[i].type == REPLICATION_SEND && f->out.items[i].note.type == NOTE_FETCH) {
-            *fetch = f->out.items[i].note;
+        if (f->out.items[i].type == REPLICATION_SEND && f->out.items[i].message.type == MESSAGE_FETCH) {
+            *fetch = f->out.items[i].message;
             return true;
         }
     }
@@ -34,7 +34,7 @@ static void expect_backup_to_converge(struct fixture *f, unsigned common, unsign
     struct chat primary_log = {0};
     struct replication primary;
     struct replication_actions answers = {0};
-    struct replication_note fetch;
+    struct replication_message fetch;
     unsigned rounds = 0;
 
     extend(&f->chat, common + surplus, EPOCH);
@@ -43,15 +43,15 @@ static void expect_backup_to_converge(struct fixture *f, unsigned common, unsign
     replication_init(&primary, &(struct replication_options){.self = 2, .peers = SERVER_BIT(1)}, &primary_log,
                      0);
 
-    receive(f, (struct replication_note){.type = NOTE_PING,
-                                         .from = 2,
-                                         .epoch = LATER_EPOCH,
-                                         .seq = chat_last_seq(&primary_log),
-                                         .last_epoch = LATER_EPOCH});
+    receive(f, (struct replication_message){.type = MESSAGE_PING,
+                                            .from = 2,
+                                            .epoch = LATER_EPOCH,
+                                            .seq = chat_last_seq(&primary_log),
+                                            .last_epoch = LATER_EPOCH});
     for (; rounds < ROUNDS_MAX && find_fetch(f, &fetch); rounds++) {
         clear_actions(f);
         replication_answer_fetch(&primary, &fetch, &answers);
-        replication_hear(&f->replication, &answers.items[0].note, f->now_ms, &f->out);
+        replication_hear(&f->replication, &answers.items[0].message, f->now_ms, &f->out);
         replication_actions_free(&answers);
     }
 
@@ -70,7 +70,7 @@ static void a_diverged_backup_ends_with_the_primarys_log(void **state)
 
     for (unsigned common = 0; common < count; common++) {
         for (unsigned surplus = 0; surplus < count; surplus++) {
-            /* The primary's reign starts with a change, so it never has 0 others. */
+            /* The primary's epoch starts with a change, so it never has 0 others. */
             for (unsigned others = 1; others < count; others++) {
                 (void)setup(state);
                 expect_backup_to_converge(*state, lengths[common], lengths[surplus], lengths[others]);

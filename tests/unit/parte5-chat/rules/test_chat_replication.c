@@ -9,8 +9,8 @@ static void a_write_is_answered_after_every_backup_has_acknowledged_it(void **st
     assert_int_equal(submit(f, 1), 0);
     /* The primary writes to its disk while the backups receive the change. */
     assert_int_equal(f->out.items[2].type, REPLICATION_RECORD);
-    assert_int_equal(count_sent(f, 2, NOTE_CHANGES), 1);
-    assert_int_equal(count_sent(f, 3, NOTE_CHANGES), 1);
+    assert_int_equal(count_sent(f, 2, MESSAGE_CHANGES), 1);
+    assert_int_equal(count_sent(f, 3, MESSAGE_CHANGES), 1);
 
     acknowledge(f, 2, 2);
     acknowledge(f, 2, 2);
@@ -33,11 +33,12 @@ static void a_backup_that_is_silent_is_dropped_and_the_write_goes_on(void **stat
 
     pass_time(f, TICK_MS);
     assert_int_equal(count_actions(f, REPLICATION_DROPPED), 1);
-    assert_int_equal(count_actions(f, REPLICATION_ANSWER), 1);
+    acknowledge(f, 2, 3); /* the new in-sync set */
+    assert_int_equal(count_actions(f, REPLICATION_ANSWER), 2);
 
     clear_actions(f);
     submit(f, 2);
-    assert_int_equal(count_sent(f, 3, NOTE_CHANGES), 0);
+    assert_int_equal(count_sent(f, 3, MESSAGE_CHANGES), 0);
 }
 
 /* After a pause, the primary's time-outs have expired before it has read the queued answers. */
@@ -66,7 +67,8 @@ static void a_primary_with_short_pauses_still_drops_silent_backups(void **state)
     assert_int_equal(count_actions(f, REPLICATION_DROPPED), 0); /* its pause does not count */
     pass_time_with_pauses(f, 1);
     assert_int_equal(count_actions(f, REPLICATION_DROPPED), 1);
-    assert_int_equal(count_actions(f, REPLICATION_ANSWER), 1);
+    acknowledge(f, 2, 3); /* the new in-sync set */
+    assert_int_equal(count_actions(f, REPLICATION_ANSWER), 2);
 }
 
 static void a_returning_backup_is_in_sync_once_it_has_caught_up(void **state)
@@ -77,18 +79,19 @@ static void a_returning_backup_is_in_sync_once_it_has_caught_up(void **state)
     submit(f, 1);
     acknowledge(f, 2, 2);
     pass_time(f, PATIENCE_MS);
+    acknowledge(f, 2, 3); /* the new in-sync set */
     clear_actions(f);
-    receive(f, (struct replication_note){
-                   .type = NOTE_FETCH, .from = 3, .epoch = EPOCH, .seq = 1, .last_epoch = EPOCH});
-    assert_int_equal(count_sent(f, 3, NOTE_CHANGES), 1);
-    assert_int_equal(f->out.items[0].note.changes.count, 1);
-    assert_false(f->out.items[0].note.whole);
-    assert_int_equal(f->replication.members[3].state, MEMBER_JOINING);
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_FETCH, .from = 3, .epoch = EPOCH, .seq = 1, .last_epoch = EPOCH});
+    assert_int_equal(count_sent(f, 3, MESSAGE_CHANGES), 1);
+    assert_int_equal(f->out.items[0].message.changes.list.count, 2);
+    assert_false(f->out.items[0].message.changes.from_start);
+    assert_int_equal(f->replication.as_primary.members[3].state, MEMBER_JOINING);
 
-    acknowledge(f, 3, 1);
-    assert_int_equal(f->replication.members[3].state, MEMBER_JOINING);
     acknowledge(f, 3, 2);
-    assert_int_equal(f->replication.members[3].state, MEMBER_IN_SYNC);
+    assert_int_equal(f->replication.as_primary.members[3].state, MEMBER_JOINING);
+    acknowledge(f, 3, 3);
+    assert_int_equal(f->replication.as_primary.members[3].state, MEMBER_IN_SYNC);
 }
 
 static void a_diverged_backup_gets_the_whole_log(void **state)
@@ -96,10 +99,10 @@ static void a_diverged_backup_gets_the_whole_log(void **state)
     struct fixture *f = *state;
 
     lead(f);
-    receive(f, (struct replication_note){
-                   .type = NOTE_FETCH, .from = 3, .epoch = EPOCH, .seq = 1, .last_epoch = 3});
-    assert_true(f->out.items[0].note.whole);
-    assert_int_equal(f->out.items[0].note.changes.count, 1);
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_FETCH, .from = 3, .epoch = EPOCH, .seq = 1, .last_epoch = 3});
+    assert_true(f->out.items[0].message.changes.from_start);
+    assert_int_equal(f->out.items[0].message.changes.list.count, 1);
 }
 
 static void a_retry_has_no_second_effect(void **state)

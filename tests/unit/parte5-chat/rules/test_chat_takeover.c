@@ -7,14 +7,14 @@ static void a_candidate_with_short_pauses_still_takes_over(void **state)
 
     replication_lead(&f->replication, EPOCH, &f->out);
     pass_time_with_pauses(f, 1);
-    assert_int_equal(count_sent(f, 2, NOTE_ASK), 2); /* the first may be lost */
-    receive(f, (struct replication_note){.type = NOTE_ANSWER, .from = 2, .epoch = EPOCH});
+    assert_int_equal(count_sent(f, 2, MESSAGE_ASK), 2); /* the first may be lost */
+    receive(f, (struct replication_message){.type = MESSAGE_ANSWER, .from = 2, .epoch = EPOCH});
     pass_time_with_pauses(f, PATIENCE_MS / TICK_MS - 2);
     assert_int_equal(count_actions(f, REPLICATION_LEADING), 0);
     pass_time_with_pauses(f, 1);
     assert_int_equal(count_actions(f, REPLICATION_LEADING), 1);
-    assert_int_equal(f->replication.members[2].state, MEMBER_IN_SYNC);
-    assert_int_equal(f->replication.members[3].state, MEMBER_OUT);
+    assert_int_equal(f->replication.as_primary.members[2].state, MEMBER_IN_SYNC);
+    assert_int_equal(f->replication.as_primary.members[3].state, MEMBER_OUT);
 }
 
 /* Notes from before its pause prove nothing. */
@@ -23,12 +23,12 @@ static void a_candidate_asks_again_after_a_long_pause(void **state)
     struct fixture *f = *state;
 
     replication_lead(&f->replication, EPOCH, &f->out);
-    receive(f, (struct replication_note){.type = NOTE_ANSWER, .from = 2, .epoch = EPOCH});
+    receive(f, (struct replication_message){.type = MESSAGE_ANSWER, .from = 2, .epoch = EPOCH});
     pass_time(f, PATIENCE_MS - TICK_MS);
     f->now_ms += 60000;
     replication_tick(&f->replication, f->now_ms, &f->out);
-    assert_int_equal(count_sent(f, 2, NOTE_ASK), 2);
-    assert_false(f->replication.answered & SERVER_BIT(2));
+    assert_int_equal(count_sent(f, 2, MESSAGE_ASK), 2);
+    assert_false(f->replication.as_candidate.answered & SERVER_BIT(2));
     pass_time(f, PATIENCE_MS - TICK_MS);
     assert_int_equal(count_actions(f, REPLICATION_LEADING), 0);
 }
@@ -39,19 +39,19 @@ static void a_candidate_fetches_the_most_advanced_log(void **state)
 
     replication_lead(&f->replication, EPOCH, &f->out);
     assert_int_equal(f->out.items[0].type, REPLICATION_PROMISE); /* before any peer is asked */
-    receive(f, (struct replication_note){
-                   .type = NOTE_ANSWER, .from = 2, .epoch = EPOCH, .seq = 9, .last_epoch = 2});
-    receive(f, (struct replication_note){
-                   .type = NOTE_ANSWER, .from = 3, .epoch = EPOCH, .seq = 1, .last_epoch = 3});
-    assert_int_equal(count_sent(f, 3, NOTE_FETCH), 1); /* a later epoch outranks a higher seq */
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_ANSWER, .from = 2, .epoch = EPOCH, .seq = 9, .last_epoch = 2});
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_ANSWER, .from = 3, .epoch = EPOCH, .seq = 1, .last_epoch = 3});
+    assert_int_equal(count_sent(f, 3, MESSAGE_FETCH), 1); /* a later epoch outranks a higher seq */
 
     clear_actions(f);
-    struct replication_note note = changes_note(3, EPOCH, 0, 0);
-    note.changes.items[0]->epoch = note.last_epoch = 3;
-    receive(f, note);
+    struct replication_message message = changes_message(3, EPOCH, 0, 0);
+    message.changes.list.items[0]->epoch = message.last_epoch = 3;
+    receive(f, message);
     assert_int_equal(count_actions(f, REPLICATION_LEADING), 1);
     assert_true(chat_has(&f->chat, 1, 3));
-    assert_true(chat_has(&f->chat, 2, EPOCH)); /* the first change of its own reign */
+    assert_true(chat_has(&f->chat, 2, EPOCH)); /* the first change of its own epoch */
 }
 
 static void a_later_epoch_deposes_and_an_earlier_one_is_refused(void **state)
@@ -59,10 +59,10 @@ static void a_later_epoch_deposes_and_an_earlier_one_is_refused(void **state)
     struct fixture *f = *state;
 
     lead(f);
-    receive(f, changes_note(2, EPOCH - 1, 1, EPOCH - 1));
-    assert_int_equal(count_sent(f, 2, NOTE_REFUSE), 1);
+    receive(f, changes_message(2, EPOCH - 1, 1, EPOCH - 1));
+    assert_int_equal(count_sent(f, 2, MESSAGE_REFUSE), 1);
     assert_int_equal(chat_last_seq(&f->chat), 1);
-    receive(f, (struct replication_note){.type = NOTE_REFUSE, .from = 3, .epoch = EPOCH + 1});
+    receive(f, (struct replication_message){.type = MESSAGE_REFUSE, .from = 3, .epoch = EPOCH + 1});
     assert_int_equal(count_actions(f, REPLICATION_DEPOSED), 1);
     assert_false(replication_leads(&f->replication));
     assert_int_equal(submit(f, 7), ERROR_NETWORK);
@@ -72,20 +72,21 @@ static void a_backup_follows_and_asks_for_what_it_misses(void **state)
 {
     struct fixture *f = *state;
 
-    receive(f, (struct replication_note){.type = NOTE_PING, .from = 2, .epoch = EPOCH, .counted = true});
-    assert_int_equal(count_sent(f, 2, NOTE_ACK), 1);
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_PING, .from = 2, .epoch = EPOCH, .ping.gets_changes = true});
+    assert_int_equal(count_sent(f, 2, MESSAGE_ACK), 1);
     clear_actions(f);
-    receive(f, changes_note(2, EPOCH, 0, 0));
+    receive(f, changes_message(2, EPOCH, 0, 0));
     /* It writes the change before it acknowledges it. */
     assert_int_equal(f->out.items[0].type, REPLICATION_RECORD);
-    assert_int_equal(count_sent(f, 2, NOTE_ACK), 1);
+    assert_int_equal(count_sent(f, 2, MESSAGE_ACK), 1);
 
     clear_actions(f);
-    receive(f, changes_note(2, EPOCH, 4, EPOCH));
-    assert_int_equal(count_sent(f, 2, NOTE_FETCH), 1);
+    receive(f, changes_message(2, EPOCH, 4, EPOCH));
+    assert_int_equal(count_sent(f, 2, MESSAGE_FETCH), 1);
     assert_int_equal(chat_last_seq(&f->chat), 1);
 
-    receive(f, changes_note(3, EPOCH, 1, EPOCH)); /* only the leader's changes are accepted */
+    receive(f, changes_message(3, EPOCH, 1, EPOCH)); /* only the leader's changes are accepted */
     assert_int_equal(chat_last_seq(&f->chat), 1);
 }
 
@@ -93,13 +94,13 @@ static void a_backup_follows_and_asks_for_what_it_misses(void **state)
  * acknowledgement. */
 static void ping_in_sync(struct fixture *f, int64_t ack_ms)
 {
-    receive(f, (struct replication_note){.type = NOTE_PING,
-                                         .from = 2,
-                                         .epoch = EPOCH,
-                                         .seq = 1,
-                                         .last_epoch = EPOCH,
-                                         .counted = true,
-                                         .ack_ms = ack_ms});
+    receive(f, (struct replication_message){.type = MESSAGE_PING,
+                                            .from = 2,
+                                            .epoch = EPOCH,
+                                            .seq = 1,
+                                            .last_epoch = EPOCH,
+                                            .ping.gets_changes = true,
+                                            .ping.in_sync_at_ms = ack_ms});
 }
 
 static bool is_current(const struct fixture *f)
@@ -111,8 +112,9 @@ static void a_backup_serves_reads_while_the_primary_must_wait_for_it(void **stat
 {
     struct fixture *f = *state;
 
-    receive(f, (struct replication_note){.type = NOTE_PING, .from = 2, .epoch = EPOCH, .counted = true});
-    receive(f, changes_note(2, EPOCH, 0, 0));
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_PING, .from = 2, .epoch = EPOCH, .ping.gets_changes = true});
+    receive(f, changes_message(2, EPOCH, 0, 0));
     assert_false(is_current(f)); /* it gets all changes, but is not in sync yet */
 
     pass_time(f, 1000);
@@ -129,12 +131,12 @@ static void a_backup_serves_reads_while_the_primary_must_wait_for_it(void **stat
     ping_in_sync(f, 1050);
     assert_true(is_current(f));
 
-    receive(f, changes_note(2, EPOCH, 4, EPOCH)); /* a gap precedes this change */
+    receive(f, changes_message(2, EPOCH, 4, EPOCH)); /* a gap precedes this change */
     assert_false(is_current(f));
     ping_in_sync(f, 1100);
     assert_true(is_current(f));
 
-    receive(f, (struct replication_note){.type = NOTE_ASK, .from = 3, .epoch = EPOCH + 1});
+    receive(f, (struct replication_message){.type = MESSAGE_ASK, .from = 3, .epoch = EPOCH + 1});
     assert_false(is_current(f));
 }
 
@@ -154,34 +156,35 @@ static void a_ping_from_before_a_reboot_does_not_put_a_backup_in_sync(void **sta
 static void invalid_changes_are_not_installed(void **state)
 {
     struct fixture *f = *state;
-    struct replication_note note;
+    struct replication_message message;
 
-    receive(f, (struct replication_note){.type = NOTE_PING, .from = 2, .epoch = EPOCH, .counted = true});
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_PING, .from = 2, .epoch = EPOCH, .ping.gets_changes = true});
     clear_actions(f);
 
-    note = changes_note(2, EPOCH, 0, 0);
-    note.changes.items[0]->seq = 0; /* a seq must grow */
-    receive(f, note);
+    message = changes_message(2, EPOCH, 0, 0);
+    message.changes.list.items[0]->seq = 0; /* a seq must grow */
+    receive(f, message);
 
-    note = changes_note(2, EPOCH, 0, 0);
-    note.changes.items[0]->seq = 2; /* a change after a gap would be lost at a restart */
-    receive(f, note);
+    message = changes_message(2, EPOCH, 0, 0);
+    message.changes.list.items[0]->seq = 2; /* a change after a gap would be lost at a restart */
+    receive(f, message);
 
-    note = changes_note(2, EPOCH, 7, EPOCH);
-    note.whole = true; /* a whole log must start at the first change */
-    receive(f, note);
+    message = changes_message(2, EPOCH, 7, EPOCH);
+    message.changes.from_start = true; /* a whole log must start at the first change */
+    receive(f, message);
 
-    note = changes_note(2, EPOCH, 0, 0);
-    note.changes.items[0]->epoch = EPOCH + 1; /* the change is newer than its sender's epoch */
-    receive(f, note);
+    message = changes_message(2, EPOCH, 0, 0);
+    message.changes.list.items[0]->epoch = EPOCH + 1; /* the change is newer than its sender's epoch */
+    receive(f, message);
 
-    note = changes_note(2, EPOCH, 0, 0);
-    note.changes.items[0]->seq = INT64_MAX; /* the next seq would overflow */
-    receive(f, note);
+    message = changes_message(2, EPOCH, 0, 0);
+    message.changes.list.items[0]->seq = INT64_MAX; /* the next seq would overflow */
+    receive(f, message);
 
-    receive(f, (struct replication_note){.type = NOTE_PING, .from = 2, .epoch = INT64_MAX});
-    receive(f, (struct replication_note){.type = NOTE_PING, .from = 9, .epoch = EPOCH + 1});
-    receive(f, (struct replication_note){.type = NOTE_PING, .from = 4000000000U, .epoch = EPOCH + 1});
+    receive(f, (struct replication_message){.type = MESSAGE_PING, .from = 2, .epoch = INT64_MAX});
+    receive(f, (struct replication_message){.type = MESSAGE_PING, .from = 9, .epoch = EPOCH + 1});
+    receive(f, (struct replication_message){.type = MESSAGE_PING, .from = 4000000000U, .epoch = EPOCH + 1});
 
     assert_int_equal(chat_last_seq(&f->chat), 0);
     assert_int_equal(f->replication.epoch, EPOCH);
@@ -200,7 +203,7 @@ static void impossible_values_are_ignored(void **state)
     acknowledge(f, 3, INT64_MAX);
     assert_int_equal(count_actions(f, REPLICATION_ANSWER), 0);
 
-    receive(f, (struct replication_note){.type = NOTE_PING, .from = 2, .epoch = EPOCH_MAX});
+    receive(f, (struct replication_message){.type = MESSAGE_PING, .from = 2, .epoch = EPOCH_MAX});
     assert_true(replication_leads(&f->replication));
     assert_int_equal(f->out.count, 0);
 
@@ -214,12 +217,14 @@ static void a_peer_that_overstated_its_log_is_not_asked_for_ever(void **state)
     struct fixture *f = *state;
 
     replication_lead(&f->replication, EPOCH, &f->out);
-    receive(f, (struct replication_note){
-                   .type = NOTE_ANSWER, .from = 2, .epoch = EPOCH, .seq = INT64_MAX, .last_epoch = 60});
-    receive(f, (struct replication_note){.type = NOTE_ANSWER, .from = 3, .epoch = EPOCH});
-    assert_int_equal(count_sent(f, 2, NOTE_FETCH), 1);
-    receive(f, (struct replication_note){.type = NOTE_CHANGES, .from = 2, .epoch = EPOCH}); /* no changes */
-    assert_int_equal(count_sent(f, 2, NOTE_FETCH), 1);
+    receive(f, (struct replication_message){
+                   .type = MESSAGE_ANSWER, .from = 2, .epoch = EPOCH, .seq = INT64_MAX, .last_epoch = 60});
+    receive(f, (struct replication_message){.type = MESSAGE_ANSWER, .from = 3, .epoch = EPOCH});
+    assert_int_equal(count_sent(f, 2, MESSAGE_FETCH), 1);
+    receive(f, (struct replication_message){.type = MESSAGE_CHANGES,
+                                            .from = 2,
+                                            .epoch = EPOCH}); /* no changes */
+    assert_int_equal(count_sent(f, 2, MESSAGE_FETCH), 1);
     assert_int_equal(count_actions(f, REPLICATION_LEADING), 1);
 }
 

@@ -18,45 +18,45 @@ int fdatasync(int descriptor)
     return (int)syscall(SYS_fdatasync, descriptor);
 }
 
-struct reign {
+struct leader {
     struct chat_store store;
     struct chat chat;
-    int64_t fence;
+    int64_t epoch;
 };
 
-static int try_reign(struct fixture *f, unsigned self, struct reign *reign)
+static int try_epoch(struct fixture *f, unsigned self, struct leader *leader)
 {
     lead(f, self);
-    *reign = (struct reign){.fence = f->files[self].fence};
-    return reign_open(&reign->store, f->folder, reign->fence, &f->log, &reign->chat, &f->error);
+    *leader = (struct leader){.epoch = f->files[self].epoch};
+    return volume_open_epoch(&leader->store, f->folder, leader->epoch, &f->log, &leader->chat, &f->error);
 }
 
-static void begin_reign(struct fixture *f, unsigned self, struct reign *reign)
+static void begin_epoch(struct fixture *f, unsigned self, struct leader *leader)
 {
-    assert_int_equal(try_reign(f, self, reign), 0);
+    assert_int_equal(try_epoch(f, self, leader), 0);
 }
 
-static void end_reign(struct reign *reign)
+static void step_down(struct leader *leader)
 {
-    store_close(&reign->store);
-    chat_free(&reign->chat);
+    store_close(&leader->store);
+    chat_free(&leader->chat);
 }
 
 /* Applies and commits the login of a user, which is a change. */
-static void commit_login(struct reign *reign, const char *user)
+static void commit_login(struct leader *leader, const char *user)
 {
     char id[40];
 
-    snprintf(id, sizeof id, "5f1d7a70-9f0d-4a43-bb2b-%012lld", (long long)chat_last_seq(&reign->chat));
+    snprintf(id, sizeof id, "5f1d7a70-9f0d-4a43-bb2b-%012lld", (long long)chat_last_seq(&leader->chat));
     struct change *change = change_new(&(struct change){.type = CHANGE_LOGIN,
                                                         .request_id = text_of(id),
                                                         .user = text_of(user),
-                                                        .seq = chat_last_seq(&reign->chat) + 1,
-                                                        .epoch = reign->fence});
-    store_record(&reign->store, change);
-    chat_apply(&reign->chat, change);
+                                                        .seq = chat_last_seq(&leader->chat) + 1,
+                                                        .epoch = leader->epoch});
+    store_record(&leader->store, change);
+    chat_apply(&leader->chat, change);
     change_unref(change);
-    assert_int_equal(store_commit(&reign->store, NULL), 0);
+    assert_int_equal(store_commit(&leader->store, NULL), 0);
 }
 
 static bool has_last_fence(const struct fixture *f, unsigned self)
@@ -64,107 +64,107 @@ static bool has_last_fence(const struct fixture *f, unsigned self)
     int64_t last;
 
     assert_int_equal(lock_file_last(&f->files[self], &last, NULL), 0);
-    return last == f->files[self].fence;
+    return last == f->files[self].epoch;
 }
 
 static void a_write_with_a_stale_fence_is_refused_and_never_read(void **state)
 {
     struct fixture *f = *state;
-    struct reign first;
-    struct reign second;
-    struct reign third;
+    struct leader first;
+    struct leader second;
+    struct leader third;
 
-    begin_reign(f, 1, &first);
+    begin_epoch(f, 1, &first);
     commit_login(&first, "ana");
     assert_true(has_last_fence(f, 1)); /* so it may acknowledge */
 
-    begin_reign(f, 2, &second);
+    begin_epoch(f, 2, &second);
     assert_true(chat_find(second.chat.users, text_of("ana")) != NULL);
     commit_login(&first, "too late");
     assert_false(has_last_fence(f, 1));
     commit_login(&second, "rui");
     assert_true(has_last_fence(f, 2));
 
-    begin_reign(f, 3, &third);
+    begin_epoch(f, 3, &third);
     assert_true(chat_find(third.chat.users, text_of("ana")) != NULL &&
                 chat_find(third.chat.users, text_of("rui")) != NULL);
     assert_null(chat_find(third.chat.users, text_of("too late")));
 
-    end_reign(&first);
-    end_reign(&second);
-    end_reign(&third);
+    step_down(&first);
+    step_down(&second);
+    step_down(&third);
 }
 
-static void a_reign_that_never_got_its_files_is_passed_over(void **state)
+static void an_epoch_that_never_got_its_files_is_passed_over(void **state)
 {
     struct fixture *f = *state;
-    struct reign first;
-    struct reign third;
+    struct leader first;
+    struct leader third;
     char path[PATH_MAX];
 
-    begin_reign(f, 1, &first);
+    begin_epoch(f, 1, &first);
     commit_login(&first, "ana");
     lead(f, 2); /* server2 then dies in the middle of its copy */
     path_of(f, 2, "data.new", path);
     assert_int_equal(mkdir(path, 0777), 0);
-    begin_reign(f, 3, &third);
+    begin_epoch(f, 3, &third);
     assert_true(chat_find(third.chat.users, text_of("ana")) != NULL);
-    end_reign(&first);
-    end_reign(&third);
+    step_down(&first);
+    step_down(&third);
 }
 
-static void only_the_last_two_reigns_are_kept(void **state)
+static void only_the_last_two_epochs_are_kept(void **state)
 {
     struct fixture *f = *state;
-    struct reign reign;
+    struct leader leader;
     char path[PATH_MAX];
 
     for (unsigned i = 0; i < 6; i++) {
-        begin_reign(f, i % SERVERS + 1, &reign);
-        commit_login(&reign, "ana");
-        end_reign(&reign);
+        begin_epoch(f, i % SERVERS + 1, &leader);
+        commit_login(&leader, "ana");
+        step_down(&leader);
     }
-    for (int64_t fence = 1; fence <= 6; fence++) {
-        path_of(f, fence, "", path);
-        assert_int_equal(access(path, F_OK) == 0, fence >= 5);
+    for (int64_t epoch = 1; epoch <= 6; epoch++) {
+        path_of(f, epoch, "", path);
+        assert_int_equal(access(path, F_OK) == 0, epoch >= 5);
     }
 }
 
 static void the_oldest_copy_is_removed_before_a_new_one_is_made(void **state)
 {
     struct fixture *f = *state;
-    struct reign reign;
+    struct leader leader;
     char path[PATH_MAX];
 
     for (unsigned self = 1; self <= 2; self++) {
-        begin_reign(f, self, &reign);
-        commit_login(&reign, "ana");
-        end_reign(&reign);
+        begin_epoch(f, self, &leader);
+        commit_login(&leader, "ana");
+        step_down(&leader);
     }
     lead(f, 3); /* the disk still has room for its leader.lock */
-    reign = (struct reign){.fence = f->files[3].fence};
+    leader = (struct leader){.epoch = f->files[3].epoch};
     path_of(f, 1, "data", path);
     blocks_disk = path;
-    int code = reign_open(&reign.store, f->folder, reign.fence, &f->log, &reign.chat, &f->error);
+    int code = volume_open_epoch(&leader.store, f->folder, leader.epoch, &f->log, &leader.chat, &f->error);
     blocks_disk = NULL;
     assert_int_equal(code, 0);
-    assert_true(chat_find(reign.chat.users, text_of("ana")) != NULL);
-    end_reign(&reign);
+    assert_true(chat_find(leader.chat.users, text_of("ana")) != NULL);
+    step_down(&leader);
 }
 
-/* A reign's files hold private messages and hashes of passwords. */
-static void only_the_owner_can_read_the_files_of_a_reign(void **state)
+/* An epoch's files hold private messages and hashes of passwords. */
+static void only_the_owner_can_read_the_files_of_an_epoch(void **state)
 {
     struct fixture *f = *state;
-    struct reign reign;
+    struct leader leader;
     struct stat status;
     char path[PATH_MAX];
 
     for (unsigned self = 1; self <= 2; self++) {
-        begin_reign(f, self, &reign);
-        commit_login(&reign, "ana");
-        end_reign(&reign);
-        path_of(f, reign.fence, "data/usuarios.json", path);
+        begin_epoch(f, self, &leader);
+        commit_login(&leader, "ana");
+        step_down(&leader);
+        path_of(f, leader.epoch, "data/usuarios.json", path);
         assert_int_equal(stat(path, &status), 0);
         assert_int_equal(status.st_mode & 0777, 0600);
     }
@@ -173,17 +173,17 @@ static void only_the_owner_can_read_the_files_of_a_reign(void **state)
 static void damaged_files_are_refused_and_left_alone(void **state)
 {
     struct fixture *f = *state;
-    struct reign reign;
+    struct leader leader;
     char path[PATH_MAX];
     char bytes[100];
 
-    begin_reign(f, 1, &reign);
-    commit_login(&reign, "ana");
-    end_reign(&reign);
+    begin_epoch(f, 1, &leader);
+    commit_login(&leader, "ana");
+    step_down(&leader);
     path_of(f, 1, "data/usuarios.json", path);
     write_file(path, TEXT("{\"type\":\"login\"}\n"));
     for (unsigned i = 0; i < 4; i++) {
-        assert_int_equal(try_reign(f, 2, &reign), ERROR_FILE);
+        assert_int_equal(try_epoch(f, 2, &leader), ERROR_FILE);
         assert_non_null(strstr(f->error.text, "usuarios.json is damaged in line 1"));
     }
     assert_text_equal(read_file(path, bytes, sizeof bytes), TEXT("{\"type\":\"login\"}\n"));
@@ -192,27 +192,27 @@ static void damaged_files_are_refused_and_left_alone(void **state)
     assert_int_equal(access(path, F_OK), -1); /* the failed attempts leave no copy */
     path_of(f, 1, "data/usuarios.json", path);
     write_file(path, TEXT(""));
-    begin_reign(f, 3, &reign);
-    end_reign(&reign);
+    begin_epoch(f, 3, &leader);
+    step_down(&leader);
 }
 
-static void links_in_the_volume_point_to_the_last_reign(void **state)
+static void links_in_the_volume_point_to_the_last_epoch(void **state)
 {
     struct fixture *f = *state;
-    struct reign reign;
+    struct leader leader;
     char path[PATH_MAX + 20];
     char bytes[300];
 
-    begin_reign(f, 1, &reign);
-    commit_login(&reign, "ana");
-    end_reign(&reign);
-    assert_int_equal(reign_show(f->folder, 1, &f->error), 0);
+    begin_epoch(f, 1, &leader);
+    commit_login(&leader, "ana");
+    step_down(&leader);
+    assert_int_equal(volume_show_epoch(f->folder, 1, &f->error), 0);
 
-    begin_reign(f, 2, &reign);
-    commit_login(&reign, "rui");
-    end_reign(&reign);
-    assert_int_equal(reign_show(f->folder, 2, &f->error), 0);
-    assert_int_equal(reign_show(f->folder, 2, &f->error), 0);
+    begin_epoch(f, 2, &leader);
+    commit_login(&leader, "rui");
+    step_down(&leader);
+    assert_int_equal(volume_show_epoch(f->folder, 2, &f->error), 0);
+    assert_int_equal(volume_show_epoch(f->folder, 2, &f->error), 0);
 
     snprintf(path, sizeof path, "%s/usuarios.json", f->folder);
     struct text users = read_file(path, bytes, sizeof bytes - 1);
@@ -226,12 +226,12 @@ static void links_in_the_volume_point_to_the_last_reign(void **state)
     /* A file that a user has put in place of a link is not replaced. */
     assert_int_equal(unlink(path), 0);
     write_file(path, TEXT("a user's file"));
-    assert_int_equal(reign_show(f->folder, 2, &f->error), ERROR_FILE);
+    assert_int_equal(volume_show_epoch(f->folder, 2, &f->error), ERROR_FILE);
     assert_text_equal(read_file(path, bytes, sizeof bytes), TEXT("a user's file"));
 }
 
 UNIT_MAIN(TEST(a_write_with_a_stale_fence_is_refused_and_never_read),
-          TEST(a_reign_that_never_got_its_files_is_passed_over), TEST(only_the_last_two_reigns_are_kept),
+          TEST(an_epoch_that_never_got_its_files_is_passed_over), TEST(only_the_last_two_epochs_are_kept),
           TEST(the_oldest_copy_is_removed_before_a_new_one_is_made),
-          TEST(only_the_owner_can_read_the_files_of_a_reign), TEST(damaged_files_are_refused_and_left_alone),
-          TEST(links_in_the_volume_point_to_the_last_reign))
+          TEST(only_the_owner_can_read_the_files_of_an_epoch), TEST(damaged_files_are_refused_and_left_alone),
+          TEST(links_in_the_volume_point_to_the_last_epoch))

@@ -1,4 +1,4 @@
-/* parte5-chat/wire/chat_message_change: the rules' notes and notices, encoded and decoded again. */
+/* parte5-chat/wire/chat_message_change: the rules' messages, encoded and decoded again. */
 #include "parte5-chat/wire/chat_message_change.h"
 
 #include "tests/unit/unit_chat.h"
@@ -10,10 +10,12 @@ static void round_trip(struct fixture *f, const struct chat_message *message, en
                        enum chat_encoding encoding)
 {
     buffer_clear(&f->bytes);
-    int status = chat_message_encode(message, direction, encoding, CHAT_NOTE_MAX, &f->bytes, &f->error);
+    int status =
+        chat_message_encode(message, direction, encoding, CHAT_PEER_MESSAGE_MAX, &f->bytes, &f->error);
     assert_int_equal(status, 0);
 
-    status = chat_message_decode(&f->message, direction, buffer_text(&f->bytes), CHAT_NOTE_MAX, &f->error);
+    status =
+        chat_message_decode(&f->message, direction, buffer_text(&f->bytes), CHAT_PEER_MESSAGE_MAX, &f->error);
     assert_int_equal(status, 0);
 }
 
@@ -27,7 +29,7 @@ static struct change *make_change(enum change_type type, int64_t seq)
                             .seq = seq,
                             .epoch = 65};
 
-    if (type == CHANGE_REIGN) { /* no client requests this change */
+    if (type == CHANGE_IN_SYNC_SET) { /* no client requests this change */
         fields.request_id = fields.user = (struct text){0};
     }
     if (type == CHANGE_CHANNEL || type == CHANGE_SUBSCRIBE || type == CHANGE_LEAVE ||
@@ -62,89 +64,86 @@ static void add_change(struct change_list *list, enum change_type type, int64_t 
     change_unref(change);
 }
 
-static void assert_notes_equal(const struct replication_note *a, const struct replication_note *b)
+static void assert_message_equal(const struct replication_message *a, const struct replication_message *b)
 {
     assert_int_equal(a->type, b->type);
     assert_int_equal(a->from, b->from);
     assert_true(a->epoch == b->epoch && a->seq == b->seq && a->last_epoch == b->last_epoch);
-    if (a->type == NOTE_PING) {
-        assert_true(a->committed == b->committed && a->counted == b->counted);
-    }
-    if (a->type == NOTE_PING || a->type == NOTE_ACK) {
-        assert_true(a->ack_ms == b->ack_ms);
-    }
-    if (a->type == NOTE_CHANGES) {
-        assert_true(a->whole == b->whole && a->after_seq == b->after_seq && a->after_epoch == b->after_epoch);
-    }
-    assert_int_equal(a->changes.count, b->changes.count);
-    for (size_t i = 0; i < a->changes.count; i++) {
-        assert_changes_equal(a->changes.items[i], b->changes.items[i]);
+    assert_true(a->answer.committed == b->answer.committed && a->answer.vouches == b->answer.vouches);
+    assert_true(a->ping.committed == b->ping.committed && a->ping.gets_changes == b->ping.gets_changes);
+    assert_true(a->ping.in_sync_at_ms == b->ping.in_sync_at_ms && a->ack.sent_ms == b->ack.sent_ms);
+    assert_true(a->changes.after_seq == b->changes.after_seq &&
+                a->changes.after_epoch == b->changes.after_epoch);
+    assert_true(a->changes.from_start == b->changes.from_start);
+    assert_int_equal(a->changes.list.count, b->changes.list.count);
+    for (size_t i = 0; i < a->changes.list.count; i++) {
+        assert_changes_equal(a->changes.list.items[i], b->changes.list.items[i]);
     }
 }
 
-static void expect_note_round_trip(struct fixture *f, const struct replication_note *note,
-                                   enum chat_service service)
+static void expect_message_round_trip(struct fixture *f, const struct replication_message *replication,
+                                      enum chat_service service)
 {
     for (int encoding = CHAT_MESSAGEPACK; encoding <= CHAT_JSON; encoding++) {
-        struct chat_message message = message_from_note(note);
-        struct replication_note decoded;
+        struct chat_message message = message_from_replication(replication);
+        struct replication_message decoded;
         assert_int_equal(message.service, service);
         round_trip(f, &message, CHAT_REQUEST, (enum chat_encoding)encoding);
-        assert_true(note_from_message(&f->message, &decoded));
-        assert_notes_equal(note, &decoded);
+        assert_true(replication_from_message(&f->message, &decoded));
+        assert_message_equal(replication, &decoded);
     }
 }
 
-static void every_note_survives_a_round_trip(void **state)
+static void every_replication_message_survives_a_round_trip(void **state)
 {
     static const enum chat_service services[] = {
-        [NOTE_ASK] = SERVICE_REPLICATE_ASK,     [NOTE_ANSWER] = SERVICE_REPLICATE_ANSWER,
-        [NOTE_FETCH] = SERVICE_REPLICATE_FETCH, [NOTE_CHANGES] = SERVICE_REPLICATE_CHANGES,
-        [NOTE_ACK] = SERVICE_REPLICATE_ACK,     [NOTE_REFUSE] = SERVICE_REPLICATE_REFUSE,
-        [NOTE_PING] = SERVICE_REPLICATE_PING};
+        [MESSAGE_ASK] = SERVICE_REPLICATE_ASK,     [MESSAGE_ANSWER] = SERVICE_REPLICATE_ANSWER,
+        [MESSAGE_FETCH] = SERVICE_REPLICATE_FETCH, [MESSAGE_CHANGES] = SERVICE_REPLICATE_CHANGES,
+        [MESSAGE_ACK] = SERVICE_REPLICATE_ACK,     [MESSAGE_REFUSE] = SERVICE_REPLICATE_REFUSE,
+        [MESSAGE_PING] = SERVICE_REPLICATE_PING};
+    static const struct replication_message own_fields[] = {
+        [MESSAGE_ANSWER] = {.answer = {9, true}},
+        [MESSAGE_CHANGES] = {.changes = {.after_seq = 7, .after_epoch = 66}},
+        [MESSAGE_ACK] = {.ack = {8}},
+        [MESSAGE_PING] = {.ping = {9, true, 8}}};
 
-    for (int type = NOTE_ASK; type <= NOTE_PING; type++) {
-        struct replication_note note = {.type = (enum replication_note_type)type,
-                                        .from = 63,
-                                        .epoch = EPOCH_MAX,
-                                        .seq = INT64_MAX,
-                                        .last_epoch = 130,
-                                        .committed = 9,
-                                        .counted = true,
-                                        .ack_ms = 8,
-                                        .after_seq = 7,
-                                        .after_epoch = 66};
-        expect_note_round_trip(*state, &note, services[type]);
+    for (enum replication_message_type type = MESSAGE_ASK; type <= MESSAGE_PING; type++) {
+        struct replication_message replication = own_fields[type];
+        replication.type = type;
+        replication.from = 63;
+        replication.epoch = EPOCH_MAX;
+        replication.seq = INT64_MAX;
+        replication.last_epoch = 130;
+        expect_message_round_trip(*state, &replication, services[type]);
 
-        /* The same note with all fields zero. */
-        note.from = VOLUME;
-        note.epoch = note.seq = note.last_epoch = note.committed = note.after_seq = note.after_epoch = 0;
-        note.counted = false;
-        note.ack_ms = 0;
-        expect_note_round_trip(*state, &note, services[type]);
+        /* The same message with all fields zero. */
+        expect_message_round_trip(*state, &(struct replication_message){type}, services[type]);
     }
 }
 
-static void a_note_with_one_change_uses_the_service_of_its_type(void **state)
+static void a_message_with_one_change_uses_the_service_of_its_type(void **state)
 {
     static const enum chat_service services[CHANGE_TYPE_COUNT] = {
         [CHANGE_REGISTER] = SERVICE_REPLICATE_CHANGES, [CHANGE_LOGIN] = SERVICE_REPLICATE_LOGIN,
         [CHANGE_CHANNEL] = SERVICE_REPLICATE_CHANNEL,  [CHANGE_SUBSCRIBE] = SERVICE_REPLICATE_CHANGES,
         [CHANGE_LEAVE] = SERVICE_REPLICATE_CHANGES,    [CHANGE_PUBLISH] = SERVICE_REPLICATE_PUBLISH,
-        [CHANGE_MESSAGE] = SERVICE_REPLICATE_MESSAGE,  [CHANGE_REIGN] = SERVICE_REPLICATE_CHANGES};
+        [CHANGE_MESSAGE] = SERVICE_REPLICATE_MESSAGE,  [CHANGE_IN_SYNC_SET] = SERVICE_REPLICATE_CHANGES};
 
     for (int type = 0; type < CHANGE_TYPE_COUNT; type++) {
-        struct replication_note note = {.type = NOTE_CHANGES, .from = 1, .epoch = 65};
-        add_change(&note.changes, (enum change_type)type, 8);
-        expect_note_round_trip(*state, &note, services[type]);
-        change_list_free(&note.changes);
+        struct replication_message replication = {.type = MESSAGE_CHANGES, .from = 1, .epoch = 65};
+        add_change(&replication.changes.list, (enum change_type)type, 8);
+        expect_message_round_trip(*state, &replication, services[type]);
+        change_list_free(&replication.changes.list);
     }
 }
 
-/* The largest note: the most changes, each of the greatest length. */
-static void the_longest_note_fits(void **state)
+/* The largest message: the most changes, each of the greatest length. */
+static void the_longest_message_fits(void **state)
 {
-    struct replication_note note = {.type = NOTE_CHANGES, .from = 1, .epoch = 65, .whole = true};
+    struct replication_message replication = {.type = MESSAGE_CHANGES,
+                                              .from = 1,
+                                              .epoch = 65,
+                                              .changes.from_start = true};
     static char body[CHAT_BODY_MAX];
 
     memset(body, 'x', sizeof body);
@@ -157,22 +156,22 @@ static void the_longest_note_fits(void **state)
                                 .seq = i + 1,
                                 .epoch = 65};
         struct change *change = change_new(&fields);
-        change_list_add(&note.changes, change);
+        change_list_add(&replication.changes.list, change);
         change_unref(change);
     }
-    expect_note_round_trip(*state, &note, SERVICE_REPLICATE_CHANGES);
-    change_list_free(&note.changes);
+    expect_message_round_trip(*state, &replication, SERVICE_REPLICATE_CHANGES);
+    change_list_free(&replication.changes.list);
 }
 
-static void an_invalid_note_is_refused(void **state)
+static void an_invalid_message_is_refused(void **state)
 {
     (void)state;
     struct chat_message message = {.service = SERVICE_LOGIN};
-    struct replication_note note;
+    struct replication_message replication;
 
-    assert_false(note_from_message(&message, &note));
+    assert_false(replication_from_message(&message, &replication));
     message = (struct chat_message){.service = SERVICE_REPLICATE_ACK, .status = STATUS_ERROR};
-    assert_false(note_from_message(&message, &note));
+    assert_false(replication_from_message(&message, &replication));
 }
 
 static void a_write_request_becomes_a_change(void **state)
@@ -286,24 +285,25 @@ static void a_history_is_cut_where_it_would_not_fit(void **state)
     }
 }
 
-static void every_notice_survives_a_round_trip(void **state)
+static void every_election_message_survives_a_round_trip(void **state)
 {
-    static const enum notice_type types[] = {NOTICE_ELECTION, NOTICE_ELECTION_OK, NOTICE_COORDINATOR};
+    static const enum coordination_message_type types[] = {MESSAGE_ELECTION, MESSAGE_ELECTION_OK,
+                                                           MESSAGE_COORDINATOR};
 
     for (size_t i = 0; i < COUNT_OF(types); i++) {
-        struct notice notice = {.type = types[i], .from = 3, .epoch = 67};
-        struct notice decoded;
-        struct chat_message message = message_from_notice(&notice, TEXT("server3"));
-        enum chat_direction direction = notice.type == NOTICE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST;
+        struct coordination_message coordination = {.type = types[i], .from = 3, .epoch = 67};
+        struct coordination_message decoded;
+        struct chat_message message = message_from_coordination(&coordination, TEXT("server3"));
+        enum chat_direction direction = coordination.type == MESSAGE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST;
         round_trip(*state, &message, direction, CHAT_MESSAGEPACK);
-        assert_true(notice_from_message(&((struct fixture *)*state)->message, direction, &decoded));
-        assert_int_equal(decoded.type, notice.type);
+        assert_true(coordination_from_message(&((struct fixture *)*state)->message, direction, &decoded));
+        assert_int_equal(decoded.type, coordination.type);
         assert_int_equal(decoded.from, 3);
         assert_true(decoded.epoch == 67);
     }
 }
 
-static void the_reference_servers_list_is_a_notice(void **state)
+static void the_reference_servers_list_is_converted(void **state)
 {
     struct fixture *f = *state;
     const struct text names[] = {{0}, TEXT("s1"), TEXT("s2"), TEXT("s9")};
@@ -311,32 +311,32 @@ static void the_reference_servers_list_is_a_notice(void **state)
                                   "{\"name\":\"s9\",\"rank\":63}]}}");
 
     assert_int_equal(decode(f, CHAT_ANSWER, list), 0);
-    struct notice notice = notice_from_list(&f->message.list, names, 3, 1);
-    assert_int_equal(notice.type, NOTICE_LIST);
-    assert_true(notice.servers == (SERVER_BIT(1) | SERVER_BIT(3)) && notice.swapped == 0);
+    struct coordination_message coordination = coordination_from_list(&f->message.list, names, 3, 1);
+    assert_int_equal(coordination.type, MESSAGE_LIST);
+    assert_true(coordination.servers == (SERVER_BIT(1) | SERVER_BIT(3)) && coordination.swapped == 0);
 
     f->message.list.items[0].rank = 64; /* s1 has returned, and got a new rank */
-    assert_true(notice_from_list(&f->message.list, names, 3, 1).swapped == SERVER_BIT(3));
-    assert_true(notice_from_list(&f->message.list, names, 3, 3).swapped == SERVER_BIT(1));
-    assert_true(notice_from_list(&f->message.list, names, 3, 2).swapped == 0);
+    assert_true(coordination_from_list(&f->message.list, names, 3, 1).swapped == SERVER_BIT(3));
+    assert_true(coordination_from_list(&f->message.list, names, 3, 3).swapped == SERVER_BIT(1));
+    assert_true(coordination_from_list(&f->message.list, names, 3, 2).swapped == 0);
 }
 
-/* Other authors' servers announce a name without a number. The rules ignore such a notice. */
+/* Other authors' servers announce a name without a number. The rules ignore such a message. */
 static void a_message_without_a_sender_is_ignored(void **state)
 {
     struct fixture *f = *state;
-    struct notice notice;
+    struct coordination_message coordination;
     const struct text announcement = TEXT("{\"service\":\"servers\",\"data\":{\"coordinator\":\"s1\"}}");
 
     assert_int_equal(decode(f, CHAT_REQUEST, announcement), 0);
-    assert_false(notice_from_message(&f->message, CHAT_REQUEST, &notice));
+    assert_false(coordination_from_message(&f->message, CHAT_REQUEST, &coordination));
     assert_int_equal(decode(f, CHAT_REQUEST, TEXT("{\"service\":\"users\",\"data\":{}}")), 0);
-    assert_false(notice_from_message(&f->message, CHAT_REQUEST, &notice));
+    assert_false(coordination_from_message(&f->message, CHAT_REQUEST, &coordination));
 }
 
-UNIT_MAIN(TEST(every_note_survives_a_round_trip), TEST(a_note_with_one_change_uses_the_service_of_its_type),
-          TEST(the_longest_note_fits), TEST(an_invalid_note_is_refused),
-          TEST(a_write_request_becomes_a_change), TEST(a_message_is_published_on_the_topic_of_its_target),
-          TEST(a_history_survives_a_round_trip), TEST(a_history_is_cut_where_it_would_not_fit),
-          TEST(every_notice_survives_a_round_trip), TEST(the_reference_servers_list_is_a_notice),
-          TEST(a_message_without_a_sender_is_ignored))
+UNIT_MAIN(TEST(every_replication_message_survives_a_round_trip),
+          TEST(a_message_with_one_change_uses_the_service_of_its_type), TEST(the_longest_message_fits),
+          TEST(an_invalid_message_is_refused), TEST(a_write_request_becomes_a_change),
+          TEST(a_message_is_published_on_the_topic_of_its_target), TEST(a_history_survives_a_round_trip),
+          TEST(a_history_is_cut_where_it_would_not_fit), TEST(every_election_message_survives_a_round_trip),
+          TEST(the_reference_servers_list_is_converted), TEST(a_message_without_a_sender_is_ignored))
