@@ -37,7 +37,7 @@ BUGS = {
             "amqp_link_ack(&process->links.consumer, receipt.connection, receipt.tag);",
         ],
         "remembers the request of one node only": ["random_hash(node) % LAST_ASKS_MAX", "0"],
-        "takes no lock": [".name = process->lock", ".name = process->links.lock"],
+        "takes no lock": [".name = process->role_lock", ".name = process->links.lock"],
         "numbers anew after a lost connection": [ANOTHER_RAN, "true"],
         "ignores another sequencer's numbers": [ANOTHER_RAN, "false"],
         "takes the history for confirmed": [
