@@ -48,22 +48,20 @@ static int64_t find_last_service_us(const struct judging *judging)
     return last_us;
 }
 
-/* Returns the first time after `from_us` at which a client began a request in vain or gave up,
- * or INT64_MAX. */
-static int64_t find_next_failure_us(const struct judging *judging, int64_t from_us)
+/* Returns true if a client began a request in vain, or gave up, after `from_us`. */
+static bool has_failure_after(const struct judging *judging, int64_t from_us)
 {
     const struct history *history = judging->history;
-    int64_t first_us = INT64_MAX;
 
     for (size_t i = 0; i < history->event_count; i++) {
         const struct event *event = &history->events[i];
         bool fails =
             event->kind == EVENT_INVOKE && !is_served(judging, history_operation_of(history, event->command));
         if ((fails || event->kind == EVENT_GIVE_UP) && event->wall_us > from_us) {
-            first_us = MIN(first_us, event->wall_us);
+            return true;
         }
     }
-    return first_us;
+    return false;
 }
 
 static void count_failures(const struct judging *judging, int64_t from_us, struct outage *outage)
@@ -86,19 +84,11 @@ static const struct event *intervention_at(const struct history *history, size_t
     return &history->events[history->interventions[index].event];
 }
 
-/* The role of the intervention's target. NAMES_NONE for a node of RabbitMQ, which has no log. */
-static uint32_t role_at(const struct history *history, size_t index)
-{
-    uint32_t target = history->interventions[index].process;
-
-    return target != HISTORY_NONE ? history->processes[target].role_name : NAMES_NONE;
-}
-
 /* The failure of an ordinary node affects only its own clients, as long as another node is up. */
 static bool can_stop_service(const struct history *history, size_t index)
 {
     uint32_t target = history->interventions[index].process;
-    uint32_t role = role_at(history, index);
+    uint32_t role = target != HISTORY_NONE ? history->processes[target].role_name : NAMES_NONE; /* RabbitMQ */
     bool is_ordinary =
         history_has_datagrams(history) || text_is_one_of(history_text(history, role), "node follower");
 
@@ -145,55 +135,21 @@ static int64_t find_end_us(const struct history *history, size_t index)
     return INT64_MAX;
 }
 
-/* The moment at which the service stopped. */
-struct breakdown {
-    int64_t served_us, failed_us; /* when the last served write began, and the first failure after it */
-    size_t first;                 /* the first of the faults between these times, which are its triggers */
-};
-
-/* A fault that is still in effect adds to a trigger if it hits the same role, as two kills take a majority of
- * the acceptors. A partition may hit any role. A later fault also counts if it prolongs a trigger. */
-static bool is_cause(const struct history *history, const struct breakdown *breakdown, size_t index)
-{
-    if (!can_stop_service(history, index)) {
-        return false;
-    }
-    int64_t end_us = find_end_us(history, index);
-    if (end_us < breakdown->served_us) {
-        return false;
-    }
-    for (size_t i = breakdown->first; i < history->intervention_count; i++) {
-        const struct event *trigger = intervention_at(history, i);
-        if (trigger->wall_us > breakdown->failed_us || !can_stop_service(history, i)) {
-            continue;
-        }
-        bool has_partition =
-            trigger->kind == EVENT_PARTITION || intervention_at(history, index)->kind == EVENT_PARTITION;
-        bool prolongs = index > i && end_us > find_end_us(history, i);
-        if (role_at(history, i) == role_at(history, index) || has_partition || prolongs) {
-            return true;
-        }
-    }
-    return false;
-}
-
+/* The outage lasts from the last served write to the end of the run. It names each fault that was in effect
+ * during that time: the logs cannot tell which of them the service would have survived. */
 static void find_breakdown(const struct judging *judging, struct outage *outage)
 {
     const struct history *history = judging->history;
-    struct breakdown breakdown = {.served_us = find_last_service_us(judging)};
+    int64_t served_us = find_last_service_us(judging);
+    size_t first = find_first_fault(history, served_us);
 
-    breakdown.first = find_first_fault(history, breakdown.served_us);
-    if (breakdown.first == history->intervention_count) {
-        return;
-    }
-    int64_t fault_us = intervention_at(history, breakdown.first)->wall_us;
-    breakdown.failed_us = find_next_failure_us(judging, MAX(fault_us, breakdown.served_us));
-    if (breakdown.failed_us == INT64_MAX) {
+    if (first == history->intervention_count ||
+        !has_failure_after(judging, MAX(intervention_at(history, first)->wall_us, served_us))) {
         return;
     }
     outage->causes = memory_new(history->intervention_count * sizeof *outage->causes);
     for (size_t i = 0; i < history->intervention_count; i++) {
-        if (is_cause(history, &breakdown, i)) {
+        if (event_begins_fault(intervention_at(history, i)) && find_end_us(history, i) >= served_us) {
             outage->causes[outage->count++] = i;
         }
     }

@@ -276,7 +276,7 @@ static void the_client_of_a_dead_node_gives_up_without_an_outage(void **state)
     expect_headline(&made, "The clients gave up 9 of their 10 commands.");
 }
 
-static void an_outage_names_the_earlier_faults_that_add_to_it(void **state)
+static void an_outage_names_each_fault_that_was_in_effect(void **state)
 {
     (void)state;
     struct made_logs made;
@@ -290,15 +290,15 @@ static void an_outage_names_the_earlier_faults_that_add_to_it(void **state)
     made_deliver(&made, "node1", &writes[1]);
     made_lab(&made, "kill", "broker3");
     made_call(&made, "client1", &writes[2], "unknown", NULL);
-    made_lab(&made, "kill", "sequencer"); /* the service has stopped already */
-    expect_headline(
-        &made,
-        "The service stopped after \"kill broker1, kill broker3\". 1 request failed or got no answer.");
+    made_lab(&made, "pause", "sequencer");
+    made_lab(&made, "resume", "sequencer");
+    expect_headline(&made, "The service stopped after \"kill broker1, kill node3, kill broker3, pause "
+                           "sequencer\". 1 request failed or got no answer.");
 }
 
 UNIT_MAIN(cmocka_unit_test(every_verdict_names_the_cause_of_a_missing_delivery),
           cmocka_unit_test(total_order_shows_two_senders_if_it_can),
           cmocka_unit_test(neither_a_read_nor_an_acknowledgement_hides_an_outage),
-          cmocka_unit_test(an_outage_names_the_earlier_faults_that_add_to_it),
+          cmocka_unit_test(an_outage_names_each_fault_that_was_in_effect),
           cmocka_unit_test(a_service_that_returns_has_not_stopped),
           cmocka_unit_test(the_client_of_a_dead_node_gives_up_without_an_outage))
