@@ -1,11 +1,13 @@
 /* This file converts by hand, because Windows and browsers have no iconv. */
 #include "lab/base/encoding.h"
 
+#include "common/base/min_max.h"
 #include "common/system/file.h"
 
 #include <errno.h>
 
 #define FILE_MAX (4 * 1024 * 1024)
+#define SAMPLE   4096 /* bytes that are examined to detect UTF-16 */
 
 #define BYTE_ORDER_MARK 0xFEFF
 
@@ -35,27 +37,28 @@ static uint32_t cp1252_code(unsigned char byte)
 
 /* ---- UTF-16 ---- */
 
-enum byte_order { NOT_UTF16, LOW_BYTE_FIRST, HIGH_BYTE_FIRST };
-
-/* Without a byte-order mark, two ASCII characters reveal UTF-16. */
-static enum byte_order utf16_order(struct text text)
+/* Source code and logs are mostly ASCII. So without a byte-order mark, UTF-16 has a zero in every other byte.
+ */
+enum byte_order utf16_order(struct text start)
 {
-    const char *bytes = text.bytes;
-    bool has_two = text.length >= 4;
+    size_t length = MIN(start.length, SAMPLE);
+    size_t zeros[2] = {0, 0}; /* at even and at odd offsets */
 
-    if (text_skip(&text, "\xFF\xFE")) {
+    if (text_skip(&start, "\xFF\xFE")) {
         return LOW_BYTE_FIRST;
     }
-    if (text_skip(&text, "\xFE\xFF")) {
+    if (text_skip(&start, "\xFE\xFF")) {
         return HIGH_BYTE_FIRST;
     }
-    if (has_two && bytes[0] != 0 && bytes[1] == 0 && bytes[2] != 0 && bytes[3] == 0) {
-        return LOW_BYTE_FIRST;
+    for (size_t i = 0; i < length; i++) {
+        zeros[i % 2] += start.bytes[i] == '\0';
     }
-    if (has_two && bytes[0] == 0 && bytes[1] != 0 && bytes[2] == 0 && bytes[3] != 0) {
-        return HIGH_BYTE_FIRST;
+    bool has_many_zeros = length >= 4 && zeros[0] + zeros[1] > length / 3;
+    bool is_one_sided = 4 * MIN(zeros[0], zeros[1]) <= MAX(zeros[0], zeros[1]);
+    if (!has_many_zeros || !is_one_sided) {
+        return NOT_UTF16;
     }
-    return NOT_UTF16;
+    return zeros[0] < zeros[1] ? LOW_BYTE_FIRST : HIGH_BYTE_FIRST;
 }
 
 bool encoding_is_utf16(struct text bytes)
@@ -94,16 +97,12 @@ static bool take_character(struct text *rest, enum byte_order order, uint32_t *c
     return true;
 }
 
-/* One "?" replaces the rest after an invalid character. */
-static void add_utf16(struct buffer *out, struct text rest, enum byte_order order)
+void utf16_convert(struct text *rest, enum byte_order order, struct buffer *out)
 {
-    for (bool is_first = true; rest.length > 0; is_first = false) {
-        uint32_t code;
-        if (!take_character(&rest, order, &code)) {
-            buffer_add_char(out, '?');
-            return;
-        }
-        if (code != 0 && !(is_first && code == BYTE_ORDER_MARK)) {
+    uint32_t code;
+
+    for (struct text ahead = *rest; take_character(&ahead, order, &code); *rest = ahead) {
+        if (code != 0 && code != BYTE_ORDER_MARK) {
             add_character(out, code);
         }
     }
@@ -130,7 +129,8 @@ char *utf8_from(struct text bytes)
     struct text rest = bytes;
 
     if (encoding_is_utf16(bytes)) {
-        add_utf16(&out, bytes, utf16_order(bytes));
+        utf16_convert(&rest, utf16_order(bytes), &out);
+        buffer_add_string(&out, rest.length > 0 ? "?" : ""); /* for all after an invalid character */
         return buffer_string(&out);
     }
     text_skip(&rest, "\xEF\xBB\xBF");

@@ -231,12 +231,24 @@ static enum left_out_kind kind_of_file(const struct history *history, struct tex
 /* The lab writes these beside the logs of each run. A folder may precede the name. */
 #define RESULT_FILES "?(*/)@(run.json|faults.json|verdict.txt)"
 
+/* The containers that `docker compose up` starts beside the members (common/group.yml), such as guide-1. The
+ * name of the project may precede theirs. */
+#define LAB_CONTAINERS "?(*[-_])@(guide|image|relay)[-_]+([0-9])"
+
+static bool belongs_to_lab(const struct history *history, const struct origin *origin, struct text name)
+{
+    if (origin->kind == ORIGIN_PROCESS && matches(name, LAB_CONTAINERS)) {
+        return !is_named_like_replica(history, name);
+    }
+    return matches(name, RESULT_FILES);
+}
+
 static void leave_out_origins(struct history *history)
 {
     for (uint32_t i = 0; i < history->origin_count; i++) {
         const struct origin *origin = &history->origins[i];
         struct text name = names_text(&history->origin_names, i);
-        if (origin->has_records || matches(name, RESULT_FILES) ||
+        if (origin->has_records || belongs_to_lab(history, origin, name) ||
             names_find(&history->process_names, name) != NAMES_NONE) {
             continue;
         }

@@ -90,9 +90,6 @@ bool name_place_is_marked(const struct name_place *place)
 
 struct text log_find_container(struct text line)
 {
-    while (text_skip(&line, "\x1b[")) { /* a colour */
-        text_take(&line, 'm');
-    }
     /* Some loggers put the time or the level in front of a bar. Compose's names are in lower case. */
     if (line.length == 0 || !islower((unsigned char)line.bytes[0])) {
         return (struct text){0};

@@ -21,7 +21,7 @@ struct text name_place_read(const struct name_place *place, struct text line);
 /* Returns true if a word at this place is recognizable as a name, as in "[ana]", "node=ana" or "Node 3". */
 bool name_place_is_marked(const struct name_place *place);
 
-/* Returns the container in Compose's prefix, "kv_node1  | ", or no text. */
+/* Returns the container in Compose's prefix, "kv_node1  | ", or no text. The line has no escape sequences. */
 struct text log_find_container(struct text line);
 
 #endif

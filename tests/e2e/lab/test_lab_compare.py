@@ -59,6 +59,38 @@ def test_compare_reads_screens_and_the_output_of_docker_compose_logs():
         assert json.loads(out)["verdicts"]["total_order"]["count"] == 0
 
 
+def test_utf16_keeps_each_surrogate_pair_and_survives_half_of_one():
+    """The values are longer than a block of the decoder, and begin at even and odd places."""
+    command = {"command_type": "SET", "key": "x", "value": "😀" * 3000, "message_uuid": "a", "sender_id": "n1"}
+    events = [("n1", "send"), ("n1", "deliver"), ("n10", "deliver"), ("n100", "deliver")]
+    lines = [
+        json.dumps({"node": node, "event": event} | command, ensure_ascii=False) for node, event in events
+    ]
+    text = "\n".join(lines) + "\n"
+
+    expected = json.loads(lab("compare", "--json", "-", input=("?\n" + text).encode())[1])
+    given = ("\ud83d\n" + text).encode("utf-16", "surrogatepass")
+    assert (
+        json.loads(lab("compare", "--json", "-", input=given)[1]) == expected and expected["deliveries"] == 3
+    )
+
+
+def test_only_a_silent_member_is_left_out_of_a_saved_compose_log():
+    """Compose 2.26 begins each line with ESC[2K, also in a file."""
+    tools = [b"guide-1  | Starting", b"parte3_relay_1  | port 5672", b"kv3_rabbitmq  | RabbitMQ: ready"]
+    with scratch_folder() as folder:
+        good_logs(folder)
+        screens = {n: Path(f"{folder}/node{n}.screen.txt").read_bytes().splitlines() for n in (1, 2, 3)}
+        members = [b"kv_node%d  | %s" % (n, line) for n in screens for line in screens[n]]
+
+        for escape in b"", b"\x1b[2K", b"\r\x1b[K\x1b[33m":
+            for silent, expected in ([], []), ([b"kv_node4  | waiting"], ["kv_node4"]):
+                log = b"".join(escape + line + b"\n" for line in tools + members + silent)
+                result = json.loads(lab("compare", "--json", "-", input=log)[1])
+                suspects = [each["name"] for each in result["left_out"] if each["kind"] != "not_a_replica"]
+                assert suspects == expected and bool(result["problems"]) == bool(silent), (escape, result)
+
+
 def test_incomplete_or_damaged_logs_get_no_verdict():
     with scratch_folder() as folder:
         logs = good_logs(folder)
