@@ -55,6 +55,12 @@ def long_each_request_is_decided_and_reaches_every_learner():
         assert not os.path.exists(os.path.join(run.folder, "lab.jsonl"))
 
 
+def long_the_clients_outwait_a_slow_network():
+    """A read takes up to 1.8 s, which is more than a quarter of the usual timeout."""
+    with Run(*"paxos --delay 300ms --ops 18 --reads 0.5".split()) as run:
+        assert run.statuses() == {"ok": 18}, run.statuses()
+
+
 def long_the_options_set_the_numbers_of_members():
     with Run(
         *"paxos --proposers 2 --acceptors 5 --learners 1 --ops 60 --writers 2 --rate 100".split(),
