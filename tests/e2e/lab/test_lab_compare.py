@@ -64,7 +64,8 @@ def test_utf16_keeps_each_surrogate_pair_and_survives_half_of_one():
     command = {"command_type": "SET", "key": "x", "value": "😀" * 3000, "message_uuid": "a", "sender_id": "n1"}
     events = [("n1", "send"), ("n1", "deliver"), ("n10", "deliver"), ("n100", "deliver")]
     lines = [
-        json.dumps({"node": node, "event": event} | command, ensure_ascii=False) for node, event in events
+        json.dumps({"ts": 1e9, "node": node, "event": event} | command, ensure_ascii=False)
+        for node, event in events
     ]
     text = "\n".join(lines) + "\n"
 
