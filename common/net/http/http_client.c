@@ -419,6 +419,26 @@ void http_client_call(struct http_client *client, struct http_call *call, const 
     assign_calls(client);
 }
 
+static bool ends_with(const struct buffer *request, struct text body)
+{
+    return request->length >= body.length &&
+           text_equal((struct text){request->bytes + request->length - body.length, body.length}, body);
+}
+
+size_t http_client_count_calls(const struct http_client *client, struct text body)
+{
+    size_t count = 0;
+
+    for (struct tcp_connection *tcp = client->hub.connections; tcp != NULL; tcp = tcp->next) {
+        const struct http_call *call = connection_of(tcp)->call;
+        count += call != NULL && ends_with(&call->request, body);
+    }
+    for (const struct http_call *call = client->waiting; call != NULL; call = call->next) {
+        count += ends_with(&call->request, body);
+    }
+    return count;
+}
+
 void http_client_close_idle(struct http_client *client)
 {
     struct tcp_connection *tcp;

@@ -76,6 +76,9 @@ int http_client_init(struct http_client *client, uv_loop_t *loop, const char *ta
 void http_client_call(struct http_client *client, struct http_call *call, const char *method,
                       const char *path, struct text body, uint64_t timeout_ms);
 
+/* Returns the number of unanswered calls with this body. With an empty `body`, it counts all of them. */
+size_t http_client_count_calls(const struct http_client *client, struct text body);
+
 /* Closes the idle connections, so that the next call needs a new one. */
 void http_client_close_idle(struct http_client *client);
 

@@ -11,11 +11,12 @@ CHUNK = 16384
 class Link:
     """Forwards connections from `address` to a member.
 
-    All connections share `rate`, in bytes a second; None is unlimited. While `firewall` is true, the link
-    closes new connections and keeps the old ones. `carried` counts the bytes in both directions."""
+    All connections share `rate`, in bytes a second; None is unlimited. Each direction takes another `delay`
+    seconds. While `firewall` is true, the link closes new connections and keeps the old ones. `carried`
+    counts the bytes in both directions."""
 
     def __init__(self, member):
-        self.rate, self.firewall, self.carried = None, False, 0
+        self.rate, self.delay, self.firewall, self.carried = None, 0, False, 0
         self._port = member.port
         self._wire = threading.Lock()
         self._free_at = 0.0
@@ -46,7 +47,7 @@ class Link:
         with contextlib.suppress(OSError):
             target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while chunk := source.recv(CHUNK):
-                time.sleep(self._reserve(len(chunk)))
+                time.sleep(self._reserve(len(chunk)) + self.delay)
                 target.sendall(chunk)
         with contextlib.suppress(OSError):
             target.shutdown(socket.SHUT_RDWR)

@@ -8,6 +8,7 @@ from paxos import Cluster, ballot_of, leading
 from slow_link import links_to
 from tap import main
 
+CONNECTIONS = 8  # to each peer
 LARGE = "v" * 100_000
 PATIENT = {"TIMEOUT_MS": 2000}  # a loaded machine must cause no election
 
@@ -61,6 +62,24 @@ def test_other_members_behind_a_firewall_count_as_crashed():
             return {event.get("address") for event in events}
 
         wait_until(lambda: {link.address for link in blocked} <= disconnected(), "the three addresses")
+
+
+def test_repeats_do_not_pile_up_on_a_link_with_a_long_round_trip():
+    with (
+        Cluster(proposers=1, learners=1, HEARTBEAT_MS=20, **PATIENT) as cluster,
+        links_to(cluster, "acceptor") as acceptors,
+        links_to(cluster, "learner") as learners,
+    ):
+        cluster.start().write("x", 0)
+        for link in acceptors + learners:
+            link.delay = 0.3
+
+        for value in range(1, 4):
+            cluster.write("x", value)
+            for peer in cluster.proposers[0].status()["peers"]:
+                unanswered = peer["sent"] - peer["answered"] - peer["failed"]
+                assert unanswered <= 2 * CONNECTIONS, peer
+        assert cluster.read("x")["value"] == 3
 
 
 def write_large(cluster, count):
