@@ -12,7 +12,7 @@
 
 /* The fields of a log line; "" where it has none. */
 struct story_line {
-    char node[16], event[24], sender[16], key[16], value[16], seq[16], stamp[48], from[16];
+    char node[16], event[24], sender[16], key[16], value[16], seq[16], epoch[16], stamp[48], from[16];
     char receiver[16];
     uint64_t content;   /* a hash of the whole message */
     bool is_repeat;     /* the broker has delivered this message to this node before */
@@ -86,6 +86,9 @@ static void add_message(const struct story_line *line, struct buffer *out)
     if (line->seq[0] != '\0') {
         buffer_add_format(out, _(", number %s"), line->seq);
     }
+    if (line->epoch[0] != '\0' && strcmp(line->epoch, "1") != 0) { /* most stories have only the first */
+        buffer_add_format(out, _(" in epoch %s"), line->epoch);
+    }
 }
 
 static void describe(struct story_line *line)
@@ -152,6 +155,7 @@ static struct story_line read_line(struct text text)
     COPY_FIELD(&object, "key", line.key);
     COPY_FIELD(&object, "value", line.value);
     COPY_FIELD(&object, "seq", line.seq);
+    COPY_FIELD(&object, "epoch", line.epoch);
     COPY_FIELD(&object, "stamp", line.stamp);
     COPY_FIELD(&object, "from", line.from);
     COPY_FIELD(&object, "receiver_id", line.receiver);
