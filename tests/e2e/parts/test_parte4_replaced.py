@@ -122,7 +122,7 @@ def test_a_leader_that_was_replaced_under_its_own_name_refuses_writes():
         old.resume()
 
         with contextlib.suppress(RefusedByTransport):  # it waits until the old leader knows of the conflict
-            assert old.set("c", "old")["status"] == "error"
+            assert old.set("c", "old")["status"] == "error", "the replaced leader has acknowledged a write"
         assert "has taken this leader's name" in old.set("d", "old")["message"]
         for link in "consumer", "publisher":  # released names, although the leader has one connection
             old.wait_for("disconnect", where=lambda event, link=link: event.get("link") == link)
@@ -145,7 +145,7 @@ def test_an_empty_store_of_a_newer_epoch_does_not_erase_the_log():
         in_wrong_folder.stop()
 
         leader.restart()
-        assert store.wait_until_equal([leader, follower]) == {"a": "old"}
+        assert store.wait_until_equal([leader, follower]) == {"a": "old"}, "the leader has lost its log"
         assert "leading without it" not in leader.screen()
 
 

@@ -11,7 +11,7 @@ import os
 import re
 import sys
 
-from edits import apply_edits
+from experiments import assert_same_experiments, experiments_of, first_missing_line
 from ordem import ROOT
 from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, READER, broken_source, source_of
 from rabbitmq import shared_broker
@@ -31,9 +31,6 @@ VIOLATED = {
 
 RECOVERY = "docs/recovery.md"
 CHAT = "parte5-chat/how-it-works.md"
-
-# On these pages: a file, its old and its new line, a command, and words of its output.
-EXPERIMENT = re.compile(r"```diff\n--- (.*)\n-(.*)\n(?:\+(.*)\n)?```\n\n```sh\n(.*)\n```\n\n```text\n(.*)\n")
 
 
 def advice_in(path):
@@ -112,30 +109,22 @@ def long_the_test_of_the_reader_finds_its_proposed_bug():
     assert status != 0 and "a post is missing" in output, output[-2000:]
 
 
-def experiments_of(page_path):
-    page = source_of(page_path)
-    experiments = EXPERIMENT.findall(page)
-    assert len(experiments) == page.count("```diff") > 0
-    return [
-        (path, apply_edits(source_of(path), [(old, new)]), *rest) for path, old, new, *rest in experiments
-    ]
-
-
 def test_the_design_pages_fit_the_code():
     for page in RECOVERY, CHAT:
-        assert experiments_of(page)
+        assert_same_experiments(page)
         for name, path in re.findall(r"\[`(\w+)`\]\((.*?)\)", source_of(page)):
             assert name in source_of(os.path.join(os.path.dirname(page), path)), (name, path)
 
 
 def check_experiments(page, **settings):
     wrong = []
-    for path, text, command, expected in experiments_of(page):
-        with broken_copy(path, text) as folder:
-            line = f"unset ORDEM_LONG ORDEM_TESTS ONLY; {command}"
+    for experiment in experiments_of(page):
+        with broken_copy(experiment.path, experiment.source) as folder:
+            line = f"unset ORDEM_LONG ORDEM_TESTS ONLY; {experiment.commands}"
             status, output = type_in(folder, line, **settings)
-        if status == 0 or expected not in output:
-            wrong.append((path, command, expected, output[-1500:]))
+        missing = first_missing_line(experiment, output)
+        if status == 0 or missing:
+            wrong.append((experiment.path, experiment.commands, missing, output[-1500:]))
     assert not wrong, wrong
 
 
