@@ -329,8 +329,8 @@ export const LESSON_WORDS = {
     "Toda escrita precisa passar pelo broker, e ele caiu.",
   ],
   sequencerGone: [
-    "Only the sequencer may number a write, and it is gone.",
-    "Só o sequenciador pode numerar uma escrita, e ele caiu.",
+    "Only a sequencer may number a write. It is gone, and there is no spare.",
+    "Só um sequenciador numera as escritas. Ele caiu, e não há reserva.",
   ],
   leaderGone: [
     "Only the leader may number a write, and it is gone.",
@@ -388,7 +388,7 @@ export const LESSON_WORDS = {
   byLuck: ["by luck", "por sorte"],
   goesOn: ["goes on", "continua"],
   needsBroker: ["stops without the broker", "para sem o broker"],
-  needsSequencer: ["stops without the sequencer", "para sem o sequenciador"],
+  needsSequencer: ["stops without a sequencer", "para sem um sequenciador"],
   needsLeader: ["stops without the leader", "para sem o líder"],
   onwardAgain: ["Clear the results, and start again", "Apagar os resultados e recomeçar"],
   onwardTitle: ["Now run it yourself", "Agora rode você mesmo"],
