@@ -61,7 +61,7 @@ test-long: ## the slower tests: searches, classrooms, clusters, the page
 	@$(call run_suite,long)
 
 sim: setup_groups = build test
-sim: $(if $(filter parte5,$(PART)),$(filter %_sequences,$(chat_sims)) $(chat_sims),$(paxos_sims))
+sim: $(if $(filter parte5,$(PART)),$(filter %_sequences,$(chat_sims)) $(if $(SIM_STORY),,$(chat_sims)),$(paxos_sims))
 sim: ## Paxos under N=100000 schedules; PART=parte5: the chat
 	@for each in $^; do PAXOS_SCHEDULES=$(or $(N),100000) $$each || exit 1; done
 
