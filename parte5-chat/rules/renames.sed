@@ -1,5 +1,6 @@
-# Gives a student's rule of versions up to 1.10 the names of today. `lab try` and `lab live` apply it before they
-# compile a rule. It changes nothing in a rule of today, and keeps the line numbers. To update your own file:
+# Gives a student's rule of versions up to 1.10 the names of today. `make`, `lab try` and `lab live` apply it
+# before they compile a rule. It changes nothing in a rule of today, and keeps the line numbers.
+# To update your own file:
 #
 #     sed -E -i -f parte5-chat/rules/renames.sed FILE
 

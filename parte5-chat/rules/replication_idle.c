@@ -71,8 +71,12 @@ uint64_t replication_idle_servers(const struct replication *replication)
     return counts ? replication->idle_set.servers : 0;
 }
 
-/* After a partition, the log may have a set that the idle primary never saw. One in the idle set's own
- * position is harmless: it is that of a primary that died with its first write. */
+/* After a partition, the log may have a later set, which the idle primary never saw. But a set with the seq
+ * of the idle set itself must not count. Otherwise:
+ *
+ *     server4 stops; server1, the idle primary, appends the set {1, 3, 4} for a write, and stops at once
+ *     server3 takes over, and stores the idle set {3} with the same seq
+ *     server3 and server1 restart, adopt the log of server1, and wait for server4 */
 bool replication_idle_set_follows_log(const struct replication *replication)
 {
     const struct change *set_change = replication->chat->last_set;

@@ -19,7 +19,13 @@ void replication_resign(struct replication *replication, struct replication_acti
     replication_add(out, REPLICATION_DEPOSED, NULL)->epoch = replication->epoch;
 }
 
-/* A peer that fell silent long before the broker did is missing for another reason. */
+/* Without this wait:
+ *
+ *     server2 loses all its links, and elects itself; server1 acknowledges a post
+ *     the broker reconnects to server2 before server1 does
+ *     server2 accepts a write, and its log of the later epoch displaces the post
+ *
+ * A peer that fell silent long before the broker did is missing for another reason. */
 void replication_miss_broker(struct replication *replication)
 {
     const struct replication_options *options = &replication->options;

@@ -7,19 +7,25 @@
  * The cost: vouching trusts the network. A backup beyond a partition does not learn that it was dropped. */
 #include "parte5-chat/rules/replication_parts.h"
 
-/* A ping that was sent before `since_ms` must not undo this:
+/* Only a ping that repeats an ACK from after `since_ms` undoes this. Otherwise:
  *
- *     server1 pings server2: "you are in sync", and that ping is delayed
- *     server2 restarts, or learns that it was dropped
- *     server1 acknowledges a post alone, and stops
- *     the old ping arrives; server2 vouches, and leads without the post */
+ *     server3 is paused, and the pings that call it in sync queue up
+ *     the others continue without it, and stop
+ *     server3 resumes, stops vouching, and reads those pings
+ *     it vouches again, and leads beside the last in-sync set */
 void replication_stop_vouching(struct replication *replication, uint64_t now_ms)
 {
     replication->in_sync = false;
     replication->since_ms = now_ms;
 }
 
-/* The exception is a primary that this server has dropped, too, and that lacks acknowledged writes. */
+/* A ping does not count if this server has dropped its sender, too, and has writes that the sender lacks.
+ * Otherwise:
+ *
+ *     server2 is cut off, and leads alone
+ *     server1 drops it, and acknowledges a post; server3 stops
+ *     the link returns, and each of the two gets a ping that drops it
+ *     neither vouches, so both wait for server3 */
 bool replication_is_dropped_by(const struct replication *replication,
                                const struct replication_message *message)
 {
@@ -36,7 +42,7 @@ bool replication_is_dropped_by(const struct replication *replication,
 
 /* ---- pauses ---- */
 
-/* True for a primary that no peer can replace: those that are stopped or paused no longer vouch. */
+/* True for a primary that no peer can replace: those that were stopped or paused no longer vouch. */
 static bool leads_alone(const struct replication *replication)
 {
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {

@@ -70,10 +70,6 @@ def test_a_survivor_that_restarts_leads_again_alone():
         assert chat.data(2) == before
         post(client, "alone")
 
-        chat.servers[2].stop()
-        (folder_of(chat, 2) / "idle.json").write_text('{"type":"reign"')
-        chat.start("server", NODE_ID="server2").expect_refusal("idle.json")
-
 
 def test_a_backup_that_has_returned_takes_over_and_the_others_then_wait_for_it():
     with Chat() as chat, chat.client() as client:
@@ -93,6 +89,33 @@ def test_a_backup_that_has_returned_takes_over_and_the_others_then_wait_for_it()
         wait_until(lambda: "server3" in json.dumps(client.ask("login", user="ana")), "a refusal")
         chat.start_server(3)
         assert posts_in(chat.same_data()) == ["first", "second"]
+
+
+def test_the_advice_for_a_damaged_idle_set_loses_no_post():
+    with Chat() as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.kill(3)
+        post(client, "first")
+        chat.kill(1)
+        post(client, "alone")  # the log of server2 now names only server2
+        restart(chat, 2)
+        wait_for_idle_set(chat, 2, "server2")
+        chat.start_server(3)
+        wait_for_idle_set(chat, 3, "server2,server3")
+        chat.servers[2].kill()
+        post(client, "second")
+        chat.servers[3].kill()
+
+        path = folder_of(chat, 2) / "idle.json"
+        for damaged in '{"type":"reign"', json.dumps(chat.data(2)[1]), " " * 99999:
+            path.write_text(damaged)
+            chat.start("server", NODE_ID="server2").expect_refusal("idle.json is damaged: start all other")
+
+        chat.start_server(1)
+        chat.start_server(3)
+        path.unlink()
+        chat.start_server(2)
+        assert posts_in(chat.same_data()) == ["first", "alone", "second"]
 
 
 # ---- closed ports ----
