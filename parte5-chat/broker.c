@@ -34,7 +34,7 @@
 struct pending_request {
     struct ticket ticket;
     uint64_t since_ms;
-    uint64_t view;         /* that of the roll call, when the request was first sent */
+    uint64_t roll_number;  /* at the time when the request was first sent */
     uint64_t repeat_at_ms; /* UINT64_MAX if the broker must not repeat it */
     bool is_repeated;
     size_t bytes; /* the size of this allocation */
@@ -125,7 +125,7 @@ static int forward(struct chat_broker *broker, const struct text *frames, size_t
     struct pending_request *request = memory_new(bytes);
     *request = (struct pending_request){.ticket = ticket,
                                         .since_ms = now_ms,
-                                        .view = broker->roll.view,
+                                        .roll_number = broker->roll.number,
                                         .repeat_at_ms = broker->is_primary_ours ? now_ms + broker->timeout_ms
                                                                                 : UINT64_MAX,
                                         .bytes = bytes,
@@ -163,6 +163,16 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
 }
 
 /* ---- which servers recognise repetitions ---- */
+
+/* The model: the broker may repeat a request only if no server would store it twice. Our servers recognise a
+ * repetition by its ticket, and say so by marking each ticket that they return. Other servers return it
+ * unchanged. So the broker must know two things:
+ *
+ *     the first attempt reached a primary of ours    the last answer from a primary had a mark
+ *     a repetition reaches a server of ours          each connected server has returned a mark
+ *
+ * For the second, it sends each server one read: a roll call. When a server connects or disconnects, the roll
+ * gets a new number, and answers to earlier requests no longer count. */
 
 static void watch_servers(struct chat_broker *broker)
 {
@@ -205,13 +215,13 @@ static void read_mark(struct chat_broker *broker, const struct ticket *ticket,
     }
     watch_servers(broker);
     if (request != NULL) {
-        roll_call_count(roll, request->view, false);
+        roll_call_count(roll, request->roll_number, false);
         if (!roll->is_called && !roll_call_is_complete(roll)) {
             call_roll(broker);
         }
     } else if (roll->is_called &&
                memcmp(ticket->number, broker->roll_ticket.number, sizeof ticket->number) == 0) {
-        roll_call_count(roll, roll->view, true);
+        roll_call_count(roll, roll->number, true);
         broker->is_primary_ours |= roll_call_is_complete(roll); /* whichever of them will lead */
     }
 }

@@ -17,13 +17,13 @@ bool roll_call_update(struct roll_call *roll, struct zmq_connections now)
     *roll = (struct roll_call){.seen = now,
                                .connected = connected,
                                .confirmed = MAX(confirmed, 0),
-                               .view = roll->view + 1};
+                               .number = roll->number + 1};
     return left > 0 && roll->confirmed == 0;
 }
 
-void roll_call_count(struct roll_call *roll, uint64_t view, bool is_reply_to_call)
+void roll_call_count(struct roll_call *roll, uint64_t number, bool is_reply_to_call)
 {
-    if (view != roll->view || roll->connected == 0) {
+    if (number != roll->number || roll->connected == 0) {
         return; /* its sender may have left */
     }
     if (is_reply_to_call) {

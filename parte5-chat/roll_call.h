@@ -13,16 +13,17 @@ struct roll_call {
     struct zmq_connections seen; /* at the last update */
     int64_t connected;           /* the number of servers */
     int64_t confirmed;           /* at least this many of them recognise repetitions */
-    uint64_t view;               /* rises whenever a server connects or disconnects */
-    bool is_called;              /* the roll was called in this view */
+    uint64_t number;             /* rises whenever a server connects or disconnects */
+    bool is_called;              /* the roll was called under this number */
     int64_t replies;             /* the marked answers to that call */
 };
 
-/* Takes note of new and closed connections. Returns true if the last confirmed server may have left. */
+/* Counts new and closed connections. Returns true if the last confirmed server may have left. */
 bool roll_call_update(struct roll_call *roll, struct zmq_connections now);
 
-/* Counts an answer with a mark: to the roll call, or to a client's request. It was requested in `view`. */
-void roll_call_count(struct roll_call *roll, uint64_t view, bool is_reply_to_call);
+/* Counts an answer with a mark: to the roll call, or to a client's request. `number` is that of the roll when
+ * the request was sent. */
+void roll_call_count(struct roll_call *roll, uint64_t number, bool is_reply_to_call);
 
 /* True if there are servers, and all are confirmed. */
 bool roll_call_is_complete(const struct roll_call *roll);
