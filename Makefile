@@ -89,7 +89,7 @@ demo: setup_groups = demo
 demo: | ready ## two parts side by side, then what each part guarantees
 	@tools/setup run || : # without RabbitMQ, the demo runs the parts that need no broker
 	@tools/progress $(MAKE) --no-print-directory parts
-	@$(OUT)/lab demo --intro --allow-slow
+	@$(OUT)/lab demo --intro --short --allow-slow
 
 lessons: ## how the rule changes between parts; PART=parte3: one step
 	@PART=$(PART) tools/lessons

@@ -49,7 +49,8 @@ struct lab_command {
 static const struct lab_command commands[] = {
     {"demo", "[PART…]", N_("show two parts side by side, or a table of all"), NULL, IF_COMPLETE(demo_command),
      N_("With one or two parts, as in lab demo parte2 parte3, lets two writes race in each, and shows the "
-        "replicas side by side. Only --nodes, --program, --out, --json and --allow-slow apply then. Without "
+        "replicas side by side. Only --nodes, --short, --rule, --program, --out, --json and --allow-slow "
+        "apply then. Without "
         "parts, runs parts 1 "
         "to 4 and Paxos on the same bad network (--delay 0-40ms --loss 0.02 "
         "--duplicate 0.02), kills members, and prints a table of guarantees and costs. A FILE in C, Python "

@@ -45,6 +45,7 @@ TESTS = {
     "lab/report": "lab/report* lab/lab_luck lab/lab_compare_screen",
     "lab/rule": "lab/lab_demo_rules rules/rule_programs",
     "lab/race": "lab/lab_race lab/lab_demo_sides lab/lab_luck",
+    "lab/short": "lab/lab_short",
     "lab/run": "lab/lab lab/lab_run lab/lab_chat lab/lab_paxos",
     "lab/seam": "project/build",
     "lab/sim": "rules/*",

@@ -16,7 +16,7 @@ static datagram_handler *on_bytes;
 /* A datagram that cannot be sent is lost, like any other. The route may be gone only for a moment. */
 void multicast_send_json(const cJSON *message)
 {
-    char *json = cJSON_PrintUnformatted(message);
+    char *json = network_encode(message);
     uv_buf_t datagram = uv_buf_init(json, (unsigned)strlen(json));
     int status = uv_udp_try_send(&udp, &datagram, 1, (struct sockaddr *)&group);
 

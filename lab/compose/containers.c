@@ -276,7 +276,7 @@ static bool reads_faults(const char *name)
             return false;
         }
     }
-    return strncmp(name, "client", strlen("client")) != 0;
+    return !text_skip(&(struct text){name, strlen(name)}, member_settings[MEMBER_CLIENT].role);
 }
 
 /* Only the members that run take part. */

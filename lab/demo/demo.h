@@ -72,6 +72,9 @@ void demo_plan_row(struct demo *demo, size_t row);
 /* Sets `demo->sides`, and adds the runs that show these parts side by side. A failure sets `demo->error`. */
 void demo_plan_sides(struct demo *demo, const char *const *parts, size_t count);
 
+/* Compiles the short programs of the sides, if they have some. A failure sets `demo->error`. */
+void demo_build_sides(struct demo *demo);
+
 /* Compares a cell with its part's plan: each of `keeps` must hold, and each of `must_break` be violated. */
 enum demo_outcome demo_judge_cell(const struct matrix_row *row, enum promise promise);
 

@@ -57,12 +57,41 @@ static bool is_at_all_replicas(const struct report *report, uint32_t command)
     return true;
 }
 
-static enum finding judge_stage(const struct report *report, enum side_stage stage)
+static bool has_write(const struct history *history, enum side_stage stage)
 {
+    for (uint32_t c = 0; c < history->command_count; c++) {
+        if (stage_of_command(history, c) == stage) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A short program logs no answer to a typed write, and may discard a write whose number it has seen. Returns
+ * FINDING_UNKNOWN if neither has happened. */
+static enum finding judge_short_stage(const struct side *side, enum side_stage stage)
+{
+    const struct history *history = &side->report.history;
+
+    if (!has_write(history, stage)) {
+        return side->run.experiment == EXPERIMENT_ANY_NODE ? FINDING_REFUSED : FINDING_UNDELIVERED;
+    }
+    uint32_t values[SIDE_REPLICAS] = {side_final_value(side, side->shown[0]),
+                                      side_final_value(side, side->shown[1])};
+    bool differ = values[0] != values[1] && values[0] != NAMES_NONE && values[1] != NAMES_NONE;
+    return stage == SIDE_RACE && differ ? FINDING_DIFFER : FINDING_UNKNOWN;
+}
+
+static enum finding judge_stage(const struct side *side, enum side_stage stage)
+{
+    const struct report *report = &side->report;
     const struct history *history = &report->history;
     const struct judgement *judgement = &report->judgement;
     const char *key = stage == SIDE_RACE ? EXPERIMENT_RACE_KEY : EXPERIMENT_THIRD_KEY;
 
+    if (side->run.is_short && judge_short_stage(side, stage) != FINDING_UNKNOWN) {
+        return judge_short_stage(side, stage);
+    }
     for (uint32_t c = 0; c < history->command_count; c++) {
         bool is_write = command_is_set(&history->commands[c]) && stage_of_command(history, c) == stage;
         if (is_write && !is_at_all_replicas(report, c)) {
@@ -176,7 +205,7 @@ static bool read_experiment(struct side *side)
     choose_replicas(side);
     enum side_stage last = side->run.experiment == EXPERIMENT_RACE ? SIDE_RACE : SIDE_THIRD_WRITE;
     for (enum side_stage stage = SIDE_RACE; stage <= last; stage++) {
-        side->findings[stage] = judge_stage(report, stage);
+        side->findings[stage] = judge_stage(side, stage);
         if (side->findings[stage] == FINDING_UNKNOWN) {
             add_obstacle(side, _("the logs do not show the replicas' final values"));
             return false;
@@ -282,6 +311,9 @@ static cJSON *describe_side(const struct side *side)
     cJSON *object = cJSON_CreateObject();
 
     cJSON_AddStringToObject(object, "part", side->plan->name);
+    if (side->run.is_short) {
+        cJSON_AddTrueToObject(object, "short");
+    }
     if (side->run.experiment == EXPERIMENT_PARTITION) {
         document_add(object, "partition", partition_document(&side->partition));
         document_add_text(object, "why", text_of(side->obstacle));

@@ -26,7 +26,8 @@ struct side_size {
 /* One part's half of the screen. */
 struct side {
     const struct part_plan *plan;
-    struct run_options run; /* of the experiment */
+    struct run_options run;       /* of the experiment */
+    char short_program[PATH_MAX]; /* with --short */
     struct side_size sizes[DEMO_SIZES_MAX];
     size_t size_count;
     char obstacle[SIDE_WORDS_MAX]; /* why a finding or a cost is unknown, or "" */
@@ -43,6 +44,7 @@ struct sides {
     struct side items[SIDES_MAX];
     size_t count;
     enum run_experiment experiment;
+    bool are_short;       /* the parts run their short programs */
     bool lists_sizes;     /* the user has given --nodes */
     bool is_introduction; /* the table follows, and suggests the next step */
 };

@@ -1,6 +1,7 @@
 /* The screen of `lab demo PART PART`: the race, the third write, the cost, and what the second part gains and
  * pays. With the parts' own rules it has at most 23 lines, and leaves one for the shell's prompt. */
 #include "common/base/words.h"
+#include "lab/base/arguments.h"
 #include "lab/demo/sides.h"
 #include "lab/report/columns.h"
 #include "lab/run/staged_race.h"
@@ -143,8 +144,13 @@ static void print_for_replicas(const struct page *page, const struct sides *side
 static void add_title(struct column *column, const struct side *side)
 {
     char name[NAME_MAX_SIZE];
-    const char *title = has_own_rule(side) ? _("your rule") : _(side->plan->title);
+    const char *title = STRING_OF(_("%s (full)"), _(side->plan->title));
 
+    if (side->run.is_short) {
+        title = run_program_title(&side->run);
+    } else if (has_own_rule(side)) {
+        title = _("your rule");
+    }
     column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), title)));
 }
 
@@ -246,6 +252,9 @@ static void add_route(struct column *column, const struct side *side)
         column_add(column, STYLE_PLAIN, text_of("?"));
     } else if (cost->has_unicasts) {
         column_add(column, STYLE_PLAIN, text_of(_("some messages go to one node")));
+    } else if ((side->plan->abilities & HAS_SEQUENCER) != 0 &&
+               cost->hops == 1) { /* an edit has bypassed it */
+        column_add(column, STYLE_PLAIN, text_of(_("node → MQ → nodes")));
     } else if (side->plan->agrees || cost->hops == 1) {
         column_add(column, STYLE_PLAIN, text_of(_(side->plan->route)));
     } else {
@@ -540,6 +549,20 @@ static void print_next_command(const struct page *page, const struct part_plan *
     }
 }
 
+static void print_command_to_play(const struct page *page, const struct run_options *run)
+{
+    struct buffer options = {0};
+
+    buffer_add_string(&options, "--short");
+    if (run->rule != NULL) {
+        buffer_add_string(&options, " --rule ");
+        argument_quote(run->rule, &options);
+    }
+    print_label(page, STYLE_FAINT, _("Next:"));
+    fprintf(page->out, "%s play %s %s\n", program_invocation_name, run->part, buffer_string(&options));
+    buffer_free(&options);
+}
+
 static void print_next_steps(const struct page *page, const struct sides *sides, const char *report)
 {
     const struct part_plan *first = sides->items[0].plan;
@@ -554,7 +577,10 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
         print_label(page, STYLE_FAINT, _("The report:"));
         fprintf(page->out, "%s\n", report);
     }
-    if (!sides->is_introduction) {
+    if (sides->are_short && !sides->is_introduction) {
+        print_command_to_play(page,
+                              &sides->items[sides->items[0].run.rule != NULL ? 0 : sides->count - 1].run);
+    } else if (!sides->is_introduction) {
         print_next_command(page, stronger);
     }
 }

@@ -9,7 +9,7 @@
 #include "lab/live/cast.h"
 #include "lab/live/steering.h"
 #include "lab/live/users.h"
-#include "lab/plan/old_program.h"
+#include "lab/plan/program_notice.h"
 #include "lab/report/report.h"
 #include "lab/report/traffic.h"
 #include "lab/run/run_folder.h"
@@ -325,7 +325,8 @@ static int start_group(struct cast *cast, struct error *error)
         return code;
     }
     if (scene->rule[0] == '\0') {
-        run_warn_of_old_program(&cast->options);
+        program_notice_print(
+            &(struct program_use){group->plan, .names_rule = cast->options.program_count > 0});
     } else if (build_rule(cast, error) != 0) {
         return error->code;
     }

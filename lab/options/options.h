@@ -24,6 +24,7 @@ struct lab_options {
     struct demo_sizes sizes;
     unsigned seeds; /* 0: the default */
     bool quick, allows_slow, has_intro;
+    bool has_short_intro; /* with --intro, --short applies only to the two parts */
     uint32_t restart_after_ms, for_ms;
     bool uses_for; /* --for ends a pause or a partition */
     const char *host, *public_url;
@@ -43,6 +44,9 @@ int lab_options_read(struct lab_options *options, int argc, char **argv, struct 
 
 /* Returns true if the command line has that option ("ops"). */
 bool lab_options_has(const struct lab_options *options, const char *name);
+
+/* Calls program_notice_print for a command that runs this part, unless it runs a short program. */
+bool lab_options_warn_of_program(const struct lab_options *options, const char *part);
 
 /* Prints an error, and returns EXIT_CANNOT_TELL. */
 int lab_refuse(const struct error *error);

@@ -20,6 +20,7 @@ const struct member_settings member_settings[MEMBER_KINDS] = {
     [MEMBER_REFERENCE] = {"reference", "BIND_HOST", "REFERENCE_PORT", "REFERENCE", .is_one = true},
     [MEMBER_SERVER] = {"server", "BIND_HOST", "SERVER_PORT", "SERVERS", .named = true,
                        .clock_drift = "CLOCK_DRIFT_MS"},
+    [MEMBER_CLIENT] = {"client"},
 };
 
 const char *part_plan_folder(const struct part_plan *plan)

@@ -34,6 +34,7 @@ enum member_kind {
     MEMBER_PROXY,
     MEMBER_REFERENCE,
     MEMBER_SERVER,
+    MEMBER_CLIENT, /* only in the short chat; other clients are no members */
     MEMBER_KINDS
 };
 
@@ -88,6 +89,8 @@ struct part_plan {
     const char *drill_coordinator; /* the member to kill for "survives the coordinator", or NULL */
     const char *queue_ending;      /* follows a node's name in the name of its queue */
     struct part_queue queues[4];
+    bool is_short;        /* it describes a short program (short_program.h) */
+    unsigned named_roles; /* the kinds whose first argument is the member's name, such as node2; as bits */
 };
 
 struct part_member {

@@ -1,10 +1,18 @@
-/* Recognises a short program (docs/short.md), which a user may give to an option that expects a rule. */
+/* What the lab knows of the short programs (docs/short.md): their processes, and how to recognise their
+ * files. */
 #ifndef ORDEM_SHORT_PROGRAM_H
 #define ORDEM_SHORT_PROGRAM_H
 
-#include "common/base/error.h"
+#include "lab/plan/part_plan.h"
 
-#include <stdbool.h>
+#define SHORT_STUCK_SIGNAL  SIGPROF    /* ends a process that hangs in a loop or a call */
+#define SHORT_PART_VARIABLE "LAB_PART" /* the field `part` of a process's first log line */
+
+/* Describes the processes of a part's short program. */
+struct part_plan short_plan_of(const struct part_plan *full);
+
+/* True if this file differs from the short.c that Ordem has for that part. False for a part of one's own. */
+bool short_source_is_edited(const char *path, const char *part);
 
 /* True if this C file includes a header of common/short/. */
 bool short_source_is(const char *path);

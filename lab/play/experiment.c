@@ -16,7 +16,7 @@ struct experiment {
 };
 
 static const struct experiment experiments[] = {
-    {"parte1 parte2",
+    {"parte1 parte2 parte1-short parte2-short",
      MEMBER_NODE,
      3,
      N_("To make the replicas disagree, type:"),
@@ -26,7 +26,7 @@ static const struct experiment experiments[] = {
       {"let x=2 to node3", N_("overlapping writes may reach node3 in this order")},
       {"let all", N_("node3 ends with x = 1, the others with x = 2")},
       {"compare", N_("total order is violated")}}},
-    {"parte3",
+    {"parte3 parte3-short",
      MEMBER_NODE,
      3,
      N_("To see one publisher make the replicas agree, type:"),
@@ -67,6 +67,30 @@ static const struct experiment experiments[] = {
       {"kill primary"},
       {"pub sala de novo", N_("waits until another server has taken over")},
       {"history sala", N_("has each message once")}}},
+    {"parte4-short",
+     MEMBER_NODE,
+     2,
+     N_("To read a stale value, type:"),
+     {{"node1 SET x 1", N_("node1 is the leader")},
+      {"hold", N_("messages now wait in transit")},
+      {"node1 SET x 2"},
+      {"node2 GET x", N_("the follower still answers 1")},
+      {"flow", N_("the follower catches up")}}},
+    {"paxos-short",
+     MEMBER_NODE,
+     3,
+     N_("To see what a majority can do, type:"),
+     {{"kill node3"},
+      {"node1 SET x 1", N_("two of three nodes decide it")},
+      {"kill node2"},
+      {"node1 SET x 2", N_("node1 tries again and again, and delivers nothing")}}},
+    {"parte5-short",
+     MEMBER_NODE,
+     2,
+     N_("To see the chat survive its primary, type:"),
+     {{"client1 bom dia"},
+      {"kill server1"},
+      {"client2 de novo", N_("waits until another server has taken over")}}},
 };
 
 static void write_steps(const struct experiment *experiment, struct buffer *out)
@@ -84,9 +108,11 @@ static void write_steps(const struct experiment *experiment, struct buffer *out)
 
 void experiment_write(const struct group *group, struct buffer *out)
 {
+    const char *program = STRING_OF("%s%s", group->plan->name, group->plan->is_short ? "-short" : "");
+
     for (size_t i = 0; i < COUNT_OF(experiments); i++) {
         const struct experiment *experiment = &experiments[i];
-        if (text_is_one_of(text_of(group->plan->name), experiment->parts) &&
+        if (text_is_one_of(text_of(program), experiment->parts) &&
             group->options->members[experiment->kind] >= experiment->least) {
             write_steps(experiment, out);
         }

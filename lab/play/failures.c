@@ -173,6 +173,10 @@ static int check_member(struct group *group, enum schedule_action action, const 
                          name);
     }
     if (action == SCHEDULE_PARTITION) {
+        if (group->plan->is_short && part_is_chat(group->plan)) {
+            return error_set(error, ERROR_COMMAND,
+                             "a server of the short chat cuts itself off: type server2 CUT");
+        }
         if (member_settings[member->kind].only_forwards) {
             return error_set(error, ERROR_COMMAND, "%s only forwards messages and cannot be cut off", name);
         }

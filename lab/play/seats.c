@@ -48,6 +48,34 @@ static bool has_nodes(const struct group *group)
     return group->members[0].kind == MEMBER_NODE;
 }
 
+static struct seat *add_seat(struct seats *seats, struct member *member)
+{
+    struct seat *seat = &seats->items[seats->count++];
+
+    seat->member = member;
+    seat->client.on_end = on_client_exit;
+    if (member != NULL) {
+        memcpy(seat->name, member->name, sizeof seat->name);
+    } else {
+        snprintf(seat->name, sizeof seat->name, "client%zu", seats->count);
+    }
+    return seat;
+}
+
+/* The user begins at the first seat. A server of the short chat reads CUT. */
+static void add_short_seats(struct seats *seats, struct group *group)
+{
+    static const enum member_kind kinds[] = {MEMBER_NODE, MEMBER_CLIENT, MEMBER_SERVER};
+
+    for (size_t k = 0; k < COUNT_OF(kinds); k++) {
+        for (size_t i = 0; i < group->count; i++) {
+            if (group->members[i].kind == kinds[k]) {
+                add_seat(seats, &group->members[i]);
+            }
+        }
+    }
+}
+
 static size_t count_seats(const struct group *group)
 {
     if (has_nodes(group)) {
@@ -58,22 +86,18 @@ static size_t count_seats(const struct group *group)
 
 int seats_open(struct seats *seats, struct group *group, struct error *error)
 {
-    seats->count = count_seats(group);
-    seats->items = memory_new_zeroed(seats->count, sizeof *seats->items);
-    for (size_t i = 0; i < seats->count; i++) {
-        struct seat *seat = &seats->items[i];
-        if (has_nodes(group)) {
-            seat->member = &group->members[i];
-            snprintf(seat->name, sizeof seat->name, "node%zu", i + 1);
-        } else {
-            snprintf(seat->name, sizeof seat->name, "client%zu", i + 1);
-        }
-        seat->client.on_end = on_client_exit;
+    seats->items = memory_new_zeroed(group->count + CHAT_CLIENTS, sizeof *seats->items);
+    if (group->plan->is_short) {
+        add_short_seats(seats, group);
+        return 0;
+    }
+    for (size_t i = 0; i < count_seats(group); i++) {
+        struct seat *seat = add_seat(seats, has_nodes(group) ? &group->members[i] : NULL);
         if (open_terminal(seat, error) != 0) {
             return error->code;
         }
         if (group->plan->users == USERS_TYPE) {
-            group->members[i].answers_path = seat->terminal;
+            group->members[i].answers = seat->slave;
         }
     }
     return 0;
@@ -223,7 +247,7 @@ bool seat_show_answers(struct seat *seat, struct prompt *prompt, bool with_name)
     char bytes[4096];
     ssize_t length;
 
-    while ((length = read(seat->master, bytes, sizeof bytes)) > 0) {
+    while (seat->master != 0 && (length = read(seat->master, bytes, sizeof bytes)) > 0) {
         buffer_add(&seat->unshown, bytes, (size_t)length);
     }
     struct text rest = buffer_text(&seat->unshown);

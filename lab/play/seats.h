@@ -1,4 +1,5 @@
-/* The places at which a user of `lab play` types commands: a client process or, in Parte 1, a node.
+/* The places at which a user of `lab play` types commands: a client process or, in Parte 1 and the short
+ * programs, a member.
  *
  * They answer into a pseudo-terminal, so that they use the form that is meant for people. */
 #ifndef ORDEM_PLAY_SEATS_H

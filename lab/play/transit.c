@@ -7,10 +7,16 @@
 #define MOVE_ALL_MAX 2000 /* a student's rule may answer each message with another */
 #define LISTED_MAX   12   /* lines */
 
+/* The lab cannot stop the timer of a short program, on which the short Paxos and the short chat depend. */
+static bool needs_own_timer(const struct part_plan *plan)
+{
+    return plan->is_short && plan->folder == NULL;
+}
+
 void transit_open(struct transit *transit, struct group *group)
 {
     memcpy(transit->scene.members, group->options->members, sizeof transit->scene.members);
-    if (!group->plan->shares) {
+    if (!group->plan->shares && !needs_own_timer(group->plan)) {
         (void)scene_add_cards(&transit->scene, group->plan, SCENE_MEMBERS_MAX);
     }
     transit->board.scene = &transit->scene;
@@ -163,8 +169,10 @@ void transit_show_help(const struct transit *transit, struct prompt *prompt)
     prompt_answer(prompt, "%s",
                   _("hold, flow          hold messages in transit; stop holding them\ntransit             "
                     "list the held messages\nlet x=2 to M        deliver the oldest listed message that "
-                    "matches these words\nlet all, lose …     deliver all matching messages; lose one\ntime "
-                    "M              during a hold, let the timer of M fire once\n"));
+                    "matches these words\nlet all, lose …     deliver all matching messages; lose one\n"));
+    if (!transit->scene.plan->is_short) {
+        prompt_answer(prompt, "%s", _("time M              during a hold, let the timer of M fire once\n"));
+    }
 }
 
 /* ---- actions ---- */
@@ -266,11 +274,17 @@ int transit_act(struct transit *transit, struct prompt *prompt, struct text line
 {
     struct cue cue = {.verb = CUE_LET};
     struct text rest = line;
-    bool only_lists = text_is_caseless(typed_take_word(&rest), "transit");
+    struct text verb = typed_take_word(&rest);
+    bool only_lists = text_is_caseless(verb, "transit");
+    const struct part_plan *plan = transit->steering.group->plan;
 
-    if (transit->steering.group->plan->shares) {
+    if (plan->shares) {
         return error_set(error, ERROR_COMMAND,
                          "these servers share a volume, and send each other no messages");
+    }
+    if (needs_own_timer(plan) || (plan->is_short && text_is_caseless(verb, "time"))) {
+        return error_set(error, ERROR_COMMAND, "%.*s does not work with the short program of %s",
+                         text_precision(verb, 20), verb.bytes, plan->name);
     }
     if (transit->scene.plan == NULL) {
         return error_set(error, ERROR_COMMAND, "messages can be held among at most %d members",

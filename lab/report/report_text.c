@@ -239,6 +239,9 @@ static void print_counts(struct page *page)
 
     buffer_clear(line);
     buffer_add_string(line, "  ");
+    if (page->report->run != NULL) {
+        buffer_add_format(line, "%s, %s: ", page->report->run->part, run_program_title(page->report->run));
+    }
     buffer_add_format(line, ngettext("%" PRIu64 " node", "%" PRIu64 " nodes", judgement->nodes),
                       judgement->nodes);
     if (judgement->auxiliaries > 0) {

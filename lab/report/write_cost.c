@@ -100,7 +100,8 @@ static struct tally tally_rule(const struct run_options *run, const struct drawn
         tally.received += event_is_receipt(line);
     }
     tally.total = part_plan_find(run->part)->has_broker ? tally.sent + tally.received : tally.received;
-    tally.is_complete = tally.received == due;
+    /* A short program does not log the receivers of a message. Its run has waited until none was left. */
+    tally.is_complete = run->is_short || tally.received == due;
     free(is_timed);
     free(causes);
     return tally;

@@ -3,6 +3,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/memory.h"
+#include "common/system/file.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -85,8 +86,9 @@ static char **list_variables(const struct child_options *options)
 
 /* ---- processes ---- */
 
-#define GUARD_WORDS      3   /* lab guard PID */
-#define EXIT_NOT_STARTED 127 /* as in a shell */
+#define TAIL_MAX         4096 /* bytes in which a last line is searched */
+#define GUARD_WORDS      3    /* lab guard PID */
+#define EXIT_NOT_STARTED 127  /* as in a shell */
 
 static void on_closed(struct closing *handles)
 {
@@ -117,7 +119,6 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     if (output < 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", options->output);
     }
-    int answers = options->answers != NULL ? open(options->answers, O_WRONLY | O_CLOEXEC | O_NOCTTY) : -1;
     for (size_t i = 0; words[i] != NULL; i++) {
         assert(i + 1 < CHILD_WORDS_MAX);
         arguments[GUARD_WORDS + i] = (char *)words[i];
@@ -125,7 +126,8 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     uv_stdio_container_t streams[] = {
         [STDIN_FILENO] = {.flags = UV_CREATE_PIPE | UV_READABLE_PIPE,
                           .data.stream = (uv_stream_t *)&child->input},
-        [STDOUT_FILENO] = {.flags = UV_INHERIT_FD, .data.fd = answers >= 0 ? answers : output},
+        [STDOUT_FILENO] = {.flags = UV_INHERIT_FD,
+                           .data.fd = options->answers != 0 ? options->answers : output},
         [STDERR_FILENO] = {.flags = UV_INHERIT_FD, .data.fd = output},
     };
     uv_pipe_init(loop, &child->input, 0);
@@ -140,9 +142,6 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     int status = uv_spawn(loop, &child->process, &process);
     free(process.env);
     close(output);
-    if (answers >= 0) {
-        close(answers);
-    }
     if (status != 0) {
         uv_close((uv_handle_t *)&child->process, NULL);
         uv_close((uv_handle_t *)&child->input, NULL);
@@ -150,6 +149,20 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     }
     child->running = true;
     return 0;
+}
+
+void child_read_last_line(const char *output, char *line, size_t size)
+{
+    struct buffer tail = {0};
+    struct text last = text_of("");
+
+    file_read_tail(output, TAIL_MAX, &tail);
+    for (struct text rest = text_trim(buffer_text(&tail)); rest.length > 0;) {
+        last = text_take(&rest, '\n');
+    }
+    text_copy(line, size, last);
+    text_make_printable(line);
+    buffer_free(&tail);
 }
 
 static void on_typed(uv_write_t *request, int status)

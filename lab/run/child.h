@@ -42,7 +42,7 @@ struct child_options {
     const struct environment *environment;
     const char *const *withheld; /* prefixes of variables that it does not inherit; ends with NULL */
     const char *folder;          /* the working directory; NULL: the lab's */
-    const char *answers;         /* a terminal that replaces `output` as standard output, or NULL */
+    int answers;                 /* a descriptor that replaces `output` as standard output, or 0 */
     const char *output;          /* the file for standard output and error */
     int flags;                   /* O_APPEND or O_TRUNC */
 };
@@ -58,6 +58,9 @@ void child_type(struct child *child, struct text text);
 
 /* Sends a signal to the process, if it runs. */
 void child_signal(struct child *child, int number);
+
+/* Copies the last line of a child's `output` that is not empty, without control characters. */
+void child_read_last_line(const char *output, char *line, size_t size);
 
 /* `lab guard`. Returns an exit status only if PROGRAM cannot be started. */
 int child_command(int argc, char **argv);

@@ -7,6 +7,7 @@
 #include "common/config.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
+#include "lab/plan/short_program.h"
 #include "lab/rule/rule_program.h"
 
 #include <errno.h>
@@ -94,6 +95,10 @@ void group_add_settings(struct group *group)
     if (group->plan->users == USERS_TYPE) {
         add_multicast(all);
     }
+    if (group->plan->is_short) { /* the short Paxos and the short chat log other events than the full ones */
+        environment_add(all, SHORT_PART_VARIABLE "=%s%s", group->plan->name,
+                        group->plan->folder != NULL ? "" : "-short");
+    }
     if (group->plan->has_broker) { /* the suffix separates runs on a shared broker */
         snprintf(group->suffix, sizeof group->suffix, ".%.8s", uuid_new().text);
         environment_add(all, "AMQP_URL=%s", group->host->url);
@@ -108,18 +113,19 @@ void group_add_settings(struct group *group)
 
 #define CLOCK_DRIFT_MS 150 /* the error that clock synchronisation must correct */
 
-/* The member's data folder is NAME.data. */
-static const char *data_name(const struct member *member)
+const char *member_data_folder(const struct member *member, char path[PATH_MAX])
 {
     const struct part_plan *plan = member->group->plan;
+    const char *name = plan->shares && member->kind == plan->applies ? "shared" : member->name;
 
-    return plan->shares && member->kind == plan->applies ? "shared" : member->name;
+    return path_format(path, "%s/%s.data", member->group->options->directory, name);
 }
 
 int member_remove_data(const struct member *member, struct error *error)
 {
-    return directory_remove(PATH_OF("%s/%s.data", member->group->options->directory, data_name(member)),
-                            error);
+    char path[PATH_MAX];
+
+    return directory_remove(member_data_folder(member, path), error);
 }
 
 /* Returns the --program of a member, or NULL. */
@@ -163,11 +169,16 @@ struct environment member_environment(const struct member *member)
     const struct group *group = member->group;
     const struct member_settings *settings = &member_settings[member->kind];
     struct environment own = {0};
+    char folder[PATH_MAX];
 
     if (settings->numbered_id) {
         environment_add(&own, "NODE_ID=%u", member->number);
     } else {
         environment_add(&own, "NODE_ID=%s", member->name);
+    }
+    if (group->plan->is_short) { /* it runs in its data folder */
+        environment_add(&own, "LOG_FILE=../%s", basename(member->log_path));
+        environment_add(&own, "NET_FAULTS_FILE=../%s", basename(group->faults_path));
     }
     environment_add(&own, "LOG_FILE=%s", member->log_path);
     for (size_t i = 0; i < group->environment.count; i++) {
@@ -176,7 +187,7 @@ struct environment member_environment(const struct member *member)
     if (member->kind == MEMBER_NODE) {
         add_node_settings(member, &own);
     }
-    if (group->plan->users == USERS_TYPE) { /* Parte 1 has no ports and no data */
+    if (group->plan->users == USERS_TYPE) { /* Parte 1 and the short programs serve no clients */
         return own;
     }
     if (settings->port != NULL) {
@@ -190,7 +201,7 @@ struct environment member_environment(const struct member *member)
         environment_add(&own, "%s=%d", settings->clock_drift,
                         ((int)(member->number % 3) - 1) * CLOCK_DRIFT_MS);
     }
-    environment_add(&own, "DATA_DIR=%s/%s.data", group->options->directory, data_name(member));
+    environment_add(&own, "DATA_DIR=%s", member_data_folder(member, folder));
     return own;
 }
 

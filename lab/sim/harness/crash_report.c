@@ -16,12 +16,11 @@
 #include <unistd.h>
 
 #define FRAMES_MAX      24
-#define FRAMES_SHOWN    3
 #define HANDLER_FRAMES  2 /* the first frames belong to the handler and to the signal's return */
 #define ADDR2LINE_WORDS 4 /* its arguments before the addresses */
 #define SIGNAL_STACK    (256 * 1024)
 
-bool crash_report_is_on = true;
+int crash_report_frames = CRASH_REPORT_FRAMES;
 
 static int find_load_address(struct dl_phdr_info *program, size_t size, void *address)
 {
@@ -71,7 +70,7 @@ static void print_frames(FILE *lines)
     char place[256];
     int shown = 0;
 
-    while (shown < FRAMES_SHOWN && fscanf(lines, " %255[^\n] %255[^\n]", function, place) == 2) {
+    while (shown < crash_report_frames && fscanf(lines, " %255[^\n] %255[^\n]", function, place) == 2) {
         char *colon = strrchr(place, ':');
         if (colon == place + strlen(file) && strncmp(place, file, strlen(file)) == 0) {
             fprintf(stderr, "%s:%ld: %s()\n", file, strtol(colon + 1, NULL, 10), function);
@@ -84,7 +83,7 @@ static void print_frames(FILE *lines)
 static void on_crash(int number)
 {
     void *frames[FRAMES_MAX];
-    int count = crash_report_is_on ? backtrace(frames, FRAMES_MAX) : 0;
+    int count = crash_report_frames > 0 ? backtrace(frames, FRAMES_MAX) : 0;
     pid_t child;
     FILE *lines = start_addr2line(frames + HANDLER_FRAMES, count - HANDLER_FRAMES, &child);
 

@@ -3,11 +3,12 @@
 #ifndef ORDEM_CRASH_REPORT_H
 #define ORDEM_CRASH_REPORT_H
 
-#include <stdbool.h>
-
 extern const char crash_report_file[]; /* the student's file; each script `compile` defines it */
 
-/* True at first. A program that expects many crashes clears it, because finding a line takes long. */
-extern bool crash_report_is_on;
+#define CRASH_REPORT_FRAMES 3
+
+/* How many calls it prints, the innermost first. A program that expects many crashes sets it to 0, because
+ * finding a line takes long. */
+extern int crash_report_frames;
 
 #endif

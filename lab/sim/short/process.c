@@ -115,7 +115,7 @@ void processes_begin(bool keeps_output)
     mkdir(run_folder, 0700);
     mailbox->now_us = 0;
     mailbox->has_story = keeps_output;
-    crash_report_is_on = keeps_output;
+    crash_report_frames = keeps_output ? CRASH_REPORT_FRAMES : 0;
 }
 
 const char *process_folder(const struct short_process *process, char path[PATH_MAX])

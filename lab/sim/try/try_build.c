@@ -165,7 +165,7 @@ static int run_script(const struct task *task, const char *const *command, struc
     if (status == NO_HEADERS && task->is_short) {
         return error_set(error, ERROR_PROCESS,
                          "a short program needs more packages: sudo apt install pkg-config libuv1-dev "
-                         "libcjson-dev libzmq3-dev libmsgpack-dev");
+                         "libcjson-dev librabbitmq-dev libzmq3-dev libmsgpack-dev");
     }
     if (status != 0 && task->is_short) {
         return error_set(error, ERROR_PROCESS, "the short program does not compile");
@@ -194,6 +194,15 @@ int task_compile_short(const struct task *task, const char *file, const char *na
 
     return run_script(task, LIST_OF("/bin/sh", script, short_model_of(task->name), file, program, name),
                       error);
+}
+
+int task_compile_short_for_group(struct task *task, const char *file, const char *program,
+                                 struct error *error)
+{
+    const char *script = PATH_OF("%s/lab/short/compile", task->top);
+
+    snprintf(task->library, sizeof task->library, "short-network.o");
+    return run_script(task, LIST_OF("/bin/sh", script, short_model_of(task->name), file, program), error);
 }
 
 int task_compile_for_program(const struct task *task, const char *program, struct error *error)

@@ -49,6 +49,10 @@ int task_compile(const struct task *task, const char *how, const char *rule, con
 int task_compile_short(const struct task *task, const char *file, const char *name, const char *program,
                        struct error *error);
 
+/* Compiles a short program for real processes, with the script in lab/short. ERROR_PROCESS. */
+int task_compile_short_for_group(struct task *task, const char *file, const char *program,
+                                 struct error *error);
+
 /* Compiles a simulation whose rule is the program in RULE_PROGRAM_VARIABLE. ERROR_PROCESS. */
 int task_compile_for_program(const struct task *task, const char *program, struct error *error);
 

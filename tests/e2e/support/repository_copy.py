@@ -32,7 +32,7 @@ def link_tree(source, target, is_wanted):
 def copied_repository():
     with tempfile.TemporaryDirectory(dir=BUILD, prefix="copy-") as folder:
         link_tree(ROOT, folder, lambda name: name not in ("build", ".git"))
-        link_tree(BUILD, f"{folder}/build", lambda name: name in BUILT or name.endswith(".a"))
+        link_tree(BUILD, f"{folder}/build", lambda name: name in BUILT or name.endswith((".a", ".o")))
         yield folder
 
 

@@ -6,6 +6,7 @@ whose first line begins with "After the model" applies to the result of that tas
 folder 1.6.0/ apply to the short.c of that release."""
 
 import json
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -13,6 +14,7 @@ from pathlib import Path
 from browser import visit
 from diagrams import check_diagrams
 from ordem import ROOT, Skip, lab, scratch_folder, wait_until
+from rabbitmq import shared_broker
 from short_group import compile_short, head_of
 from short_tasks import TASKS, Terminals
 from tap import main
@@ -144,6 +146,40 @@ def long_each_model_survives_the_failure_that_the_page_causes_by_hand():
                 for member in group.members:
                     for accusation in ("another command has this number", "also called", "Restart"):
                         assert accusation not in member.screen(), (part, level, member.screen())
+
+
+# The faults of each level, as options of `lab run`.
+STORE = "--ops 90 --rate 30 --delay 0-20ms --reorder 0.2"
+PAXOS = "--ops 12 --rate 2 --delay 0-20ms"
+REAL_FAULTS = {
+    ("parte3", "catch-up"): f"{STORE} --kill node2@500ms --restart-after 1s",
+    ("parte3", "restart"): f"{STORE} --kill sequencer@400ms --restart-after 200ms",
+    ("parte3", "both"): f"{STORE} --kill node2@500ms --kill sequencer@600ms --restart-after 1s",
+    ("parte4", "catch-up"): f"{STORE} --kill node2@500ms --restart-after 1s",
+    ("parte4", "restart"): f"{STORE} --kill leader@400ms --restart-after 200ms",
+    ("parte4", "both"): f"{STORE} --kill node2@500ms --kill leader@600ms --restart-after 1s",
+    ("paxos", "catch-up"): f"{PAXOS} --kill node3@700ms --restart-after 2s",
+    (
+        "paxos",
+        "restart",
+    ): f"{PAXOS} --kill node1@700ms --kill node2@700ms --kill node3@700ms --restart-after 300ms",
+    ("paxos", "both"): f"{PAXOS} --kill node1@1700ms --kill node2@1700ms --restart-after 300ms",
+}
+
+
+def long_real_processes_of_a_model_survive_the_faults_of_its_level():
+    """SEEDS is the number of runs of each model."""
+    for (part, level), faults in REAL_FAULTS.items():
+        with scratch_folder() as folder:
+            run = ["run", part, "--short", "--out", f"{folder}/out", *faults.split()]
+            status, out, err = lab(*run, AMQP_URL=shared_broker().url)
+            assert status == 1, (part, level, out + err)
+
+            Path(folder, "mine.c").write_text(patched(model_of(part, level)))
+            for seed in range(int(os.environ.get("SEEDS", "1"))):
+                options = ["--rule", f"{folder}/mine.c", "--seed", str(seed)]
+                status, out, err = lab(*run, *options, AMQP_URL=shared_broker().url)
+                assert status == 0, (part, level, seed, out + err)
 
 
 if __name__ == "__main__":

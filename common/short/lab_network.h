@@ -1,0 +1,27 @@
+/* The place where `lab run --short`, `lab play` and `lab demo` connect a short program to their bad network.
+ * Without the lab, `lab_network` is NULL, so you can skip this file and each line that mentions it. */
+#ifndef ORDEM_SHORT_LAB_NETWORK_H
+#define ORDEM_SHORT_LAB_NETWORK_H
+
+#include <cjson/cJSON.h>
+
+/* Each compiled short program contains this text. The lab then does not mistake it for a rule. */
+#define SHORT_PROGRAM_MARK "a short program of Ordem"
+
+struct lab_network {
+    /* Logs the start of this process. */
+    void (*start)(const char *name, const char *role);
+
+    /* Returns the JSON text of a message that this process sends. The caller frees it. */
+    char *(*encode)(const cJSON *message);
+
+    /* Takes a message that has arrived. The handler gets it later, or twice, or never. */
+    void (*carry)(cJSON *message, void (*handler)(cJSON *));
+
+    /* Ends a process that a call blocks. */
+    void (*end_blocked)(void);
+};
+
+extern const struct lab_network *lab_network;
+
+#endif

@@ -1,0 +1,244 @@
+#!/usr/bin/python3
+"""Tests --short of `lab run`, `play` and `demo`, and the notices that say which program runs."""
+
+import json
+import os
+import re
+import sys
+from pathlib import Path
+
+from ordem import ROOT, expect_usage_error, lab, scratch_folder
+from rabbitmq import shared_broker
+from repository_copy import copied_repository, type_in
+from tap import main
+
+SOURCES = {path.parent.name.split("-")[0]: path for path in Path(ROOT).glob("pa*/short.c")}
+HOLD_BACK = "    if (seq < next_seq || held[seq] != NULL) {"
+WITHOUT_HOLD_BACK = (HOLD_BACK, "    node_deliver(command);\n    return;\n" + HOLD_BACK)
+
+
+def edited_copy(folder, part, *replacements):
+    text = SOURCES[part].read_text()
+    for old, new in replacements:
+        assert old in text
+        text = text.replace(old, new)
+    Path(folder, "mine.c").write_text(text)
+    return f"{folder}/mine.c"
+
+
+def short(command, folder, *arguments, **settings):
+    return lab(
+        command, *arguments, "--short", "--out", f"{folder}/out", AMQP_URL=shared_broker().url, **settings
+    )
+
+
+def violated(out):
+    return {name for name, verdict in json.loads(out)["verdicts"].items() if verdict["outcome"] == "violated"}
+
+
+def replace_file(path, text):
+    """The copy of the repository consists of hard links."""
+    Path(path).unlink()
+    Path(path).write_text(text)
+
+
+# ---- running a short program ----
+
+
+# Tier: edit
+def test_the_judge_gets_the_edited_program():
+    with scratch_folder() as folder:
+        status, out, err = short("run", folder, "parte3", "--reorder", "0.3", "--ops", "90", "--json")
+        assert status == 0 and json.loads(out)["commands"] == 90, out + err
+
+        rule = edited_copy(folder, "parte3", WITHOUT_HOLD_BACK)
+        status, out, err = short("run", folder, "parte3", "--reorder", "0.3", "--ops", "90", "--rule", rule)
+        assert status == 1 and "✗ total order" in out and "parte3, mine.c: 3 nodes" in out, out + err
+        assert "must be given again" in lab("run", "--again", f"{folder}/out")[2]
+
+
+def test_each_part_keeps_its_promises_and_breaks_the_others():
+    for part, faults, expected in (
+        ("parte1", ["--race", "--loss", "0.3"], {"delivery", "total_order"}),
+        ("parte2", ["--race", "--loss", "0.1"], {"total_order"}),
+        ("parte4", ["--race", "--reorder", "0.3"], set()),
+        ("paxos", ["--delay", "0-5ms"], set()),
+    ):
+        with scratch_folder() as folder:
+            status, out, err = short("run", folder, part, "--ops", "12", "--json", *faults)
+            assert status == (1 if expected else 0), (part, out + err)
+            assert violated(out) & {"delivery", "total_order"} == expected, (part, out)
+
+
+def test_the_demo_shows_each_step_between_the_short_programs():
+    for parts, results in (
+        (["parte1", "parte2"], [("differ", "undelivered", 3), ("differ", "agree", 4)]),
+        (["parte3", "parte4"], [("agree", "agree", 6), ("agree", "refused", 3)]),
+    ):
+        with scratch_folder() as folder:
+            status, out, err = short("demo", folder, *parts, "--json")
+            assert status == 0, out + err
+            sides = json.loads(out)["parts"]
+            found = [
+                (side["race"], side["third_write"], side["price"]["messages_per_command"]) for side in sides
+            ]
+            assert found == results and all(side["short"] for side in sides), out
+
+
+# No sanitizer: the copy is built without sanitizers.
+def test_the_readmes_demo_and_first_edit_show_their_screens():
+    with copied_repository() as clone:
+        source = Path(clone, "parte3-sequencer/short.c")
+        for page, language in ("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8"):
+            text = Path(ROOT, page).read_text()
+            settings = {"AMQP_URL": shared_broker().url, "LC_ALL": language}
+            before, after = re.findall(r"```text\n(.*?)```", text, re.S)
+            edit, demo = re.search(
+                r"(sed -i .*)\n(.*)\ngit restore parte3-sequencer/short.c\n", text
+            ).groups()
+
+            status, printed = type_in(clone, re.search(r"`(build/lab demo .*?)`", text)[1], **settings)
+            assert status == 0 and printed.startswith(before), printed
+            status, printed = type_in(clone, f"{edit} && {demo}", **settings)
+            assert status == 1 and after in printed and "?" not in printed, printed
+            assert len(printed.splitlines()) <= 23 and "sequenc" not in printed, printed
+            replace_file(source, SOURCES["parte3"].read_text())
+
+
+def test_play_prints_the_lines_of_all_processes_in_their_order():
+    with scratch_folder() as folder:
+        typed = b"hold\nnode2 SET x 1\nlet all\nflow\nkill node3\nrestart node3\nnode3 GET x\ncompare\n"
+        status, out, err = short("play", folder, "parte3", input=typed)
+        order = (
+            r"node2 +send +SET x.*sequencer +send +#1.*node3 +deliver +#1.*node3 +x = null.*parte3, short.c: "
+        )
+        assert status == 0 and re.search(order, out, re.S), out + err
+
+
+# Alone: the short chat has fixed ports.
+def test_the_short_chat_plays_and_gets_no_verdict():
+    with scratch_folder() as folder:
+        status, out, err = short("play", folder, "parte5", input=b"compare\nhold\ncut server1\nserver2 CUT\n")
+        assert status == 0 and "server1 is the primary" in out and "client2 is ready" in out, out + err
+        assert "gets no verdict" in out and "hold does not work" in out and "lab compare" not in out, out
+
+
+def test_a_faulty_file_gets_its_line():
+    delivery = "    node_deliver(command);"
+    line = SOURCES["parte1"].read_text().splitlines().index(delivery) + 1
+    for statement, words in (
+        ("node_deliver(comand);", f"mine.c:{line}:"),
+        ("cJSON_GetArrayItem(command, 99)->type = 0;", f"has crashed (signal 11): mine.c:{line}: receive()"),
+        ("for (;;) {}", f"hangs in a loop or a call: mine.c:{line}: receive()"),
+        ("for (;;) { uv_sleep(1000); }", f"hangs in a loop or a call: mine.c:{line}: receive()"),
+        ('die("disk", "it is full");', "has exited (status 1): disk: it is full"),
+        ("multicast_send(command);", "never stop sending"),
+    ):
+        with scratch_folder() as folder:
+            rule = edited_copy(folder, "parte1", (delivery, statement))
+            status, out, err = short("run", folder, "parte1", "--rule", rule, "--nodes", "1", "--ops", "1")
+            assert status == 2 and words in err and out == "", (statement, out + err)
+
+
+def test_what_a_short_program_cannot_do_is_refused_by_name():
+    for arguments, words in (
+        ("run parte3 --wait", "--wait does not work"),
+        ("run parte2 --duplicate 0.1", "--duplicate does not work"),
+        ("run parte2 --reads 0.5", "--reads does not work"),
+        ("run parte2 --kill broker@1s", "--kill broker does not work"),
+        ("run paxos --acceptors 5", "--acceptors does not work"),
+        ("run paxos --nodes 5", "--nodes does not work"),
+        ("play parte5 --loss 0.1", "--loss does not work"),
+        ("run parte5", "gets no verdict"),
+        ("demo parte4 paxos", "shows parts 1 to 4"),
+        ("demo", "needs one or two parts"),
+    ):
+        expect_usage_error([*arguments.split(), "--short"], words)
+
+
+def test_only_a_command_that_died_with_the_sequencer_is_excused():
+    """The sequencer receives z, a and b, and is killed. It never receives c."""
+
+    def judge(folder, program, numbered):
+        def line(seconds, node, event, command=None, **fields):
+            if command is not None:
+                fields |= {"message_uuid": command, "sender_id": "node1", "command_type": "SET"}
+                fields |= {"key": command, "value": 1}
+            return json.dumps({"ts": 1700000000 + seconds, "node": node, "event": event} | fields) + "\n"
+
+        start = {"part": "parte3", "program": program}
+        lines = [line(0, "node1", "start", role="node", **start), line(0.1, "node1", "ready")]
+        lines += [line(0.2, "sequencer", "start", role="sequencer", **start)]
+        for number, command in enumerate("za", 1):
+            lines += [
+                line(number, "node1", "send", command),
+                line(number + 0.1, "sequencer", "receive", command),
+            ]
+            if command in numbered:
+                lines += [line(number + 0.2, "sequencer", "send", command, seq=number)]
+                lines += [line(number + 0.3, "node1", "deliver", command, seq=number, ordem_local=number)]
+        lines += [line(3, "node1", "send", "b"), line(3.1, "sequencer", "receive", "b")]
+        lines += [line(3.2, "node1", "send", "c"), line(3.3, "lab", "kill", target="sequencer")]
+        lines += [line(4, "sequencer", "start", role="sequencer", **start)]
+        lines += [line(9, "node1", "stop"), line(9, "sequencer", "stop")]
+        Path(folder, "log.jsonl").write_text("".join(lines))
+        return lab("compare", f"{folder}/log.jsonl")[1]
+
+    with scratch_folder() as folder:
+        assert re.search("✓ delivery .* 2 commands died with the sequencer", judge(folder, "short", "za"))
+        assert re.search("✗ delivery +1 of", judge(folder, "short", "z")), "the sequencer has dropped a"
+        assert re.search("✗ delivery +2 of", judge(folder, "full", "za"))
+
+
+# ---- the notices ----
+
+
+def test_the_lab_knows_the_original_of_each_short_program():
+    table = Path(ROOT, "lab/plan/short_program.c").read_text()
+    for part, path in SOURCES.items():
+        fnv = 0xCBF29CE484222325
+        for byte in path.read_bytes():
+            fnv = (fnv ^ byte) * 0x100000001B3 % 2**64
+        assert f'{{"{part}", 0x{fnv:016x}}}' in table, f"enter the new hash of {path}"
+
+
+def notices(clone, command, words):
+    """Returns the output, which must have a notice before the run and another after its result."""
+    printed = type_in(
+        clone, f"printf 'SET x 1\\ncompare\\n' | build/lab {command}", TRY_RUNS="2", AMQP_URL=""
+    )[1]
+    pieces = printed.split(words)
+    assert len(pieces) == 3 and "✓" not in pieces[0] and re.search("[✓✗]", pieces[1]), printed
+    return printed
+
+
+# No sanitizer: the copy is built without sanitizers.
+def test_each_command_says_that_it_does_not_run_an_edited_short_program():
+    with copied_repository() as clone:
+        source = Path(clone, "parte1-multicast/short.c")
+        original = source.read_text()
+        replace_file(source, original + "/* an edit */\n")
+        os.utime(source, (1, 1))  # as if the edit had come before the first build
+        for command in "run parte1 --ops 3", "play parte1", "demo parte1", "try parte1":
+            notices(
+                clone, command, f"parte1-multicast/short.c. For that:\n     build/lab {command} --short\n"
+            )
+        notices(clone, "run parte1 --ops 3 --reads 0", "build/lab play parte1 --short\n")
+
+        replace_file(source, original)
+        printed = type_in(clone, "build/lab run parte1 --ops 3")[1]
+        assert "short" not in printed and "parte1, full program: " in printed, printed
+
+
+# No sanitizer: the copy is built without sanitizers.
+def test_each_command_names_the_make_that_renews_an_old_program():
+    with copied_repository() as clone:
+        for name, target in ("common/kv_store.c", "parts"), ("parte1-multicast/order.c", "parte1"):
+            replace_file(Path(clone, name), Path(ROOT, name).read_text())
+            notice = f"the program is older than {name}. To renew it: make {target}\n"
+            for command in "run parte1 --ops 3", "play parte1", "demo parte1":
+                notices(clone, command, notice)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__], shares=2)
