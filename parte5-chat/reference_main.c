@@ -15,6 +15,7 @@
 #include "common/system/file.h"
 #include "parte5-chat/process/bad_network.h"
 #include "parte5-chat/process/members.h"
+#include "parte5-chat/rules/identity.h"
 #include "parte5-chat/rules/reference.h"
 
 #include <errno.h>
@@ -32,6 +33,10 @@ struct reference_process {
     uint64_t heard;                /* the set of servers that have contacted this process */
     char path[512];                /* DATA_DIR/ranks.txt */
     char warning[CHAT_REASON_MAX]; /* the text of the last answer about different SERVERS */
+
+    /* The first chat that a heartbeat has named, until no heartbeat names it for a timeout (identity.c). */
+    struct uuid served_chat;
+    uint64_t served_until_ms;
 
     /* By number: the names in SERVERS, as each server reports them. */
     char server_lists[SERVERS_MAX + 1][MEMBERS_NAMES_MAX];
@@ -229,6 +234,20 @@ static void compare_lists(struct reference_process *reference, unsigned number, 
     text_copy(reference->server_lists[number], MEMBERS_NAMES_MAX, list);
 }
 
+/* Returns the id of the chat that is being served, or an empty text. */
+static struct text served_chat(const struct reference_process *reference)
+{
+    return text_of(clock_monotonic_ms() < reference->served_until_ms ? reference->served_chat.text : "");
+}
+
+static void hear_chat(struct reference_process *reference, struct text id)
+{
+    if (id.length > 0 && !identity_differs(id, served_chat(reference))) {
+        text_copy(reference->served_chat.text, sizeof reference->served_chat.text, id);
+        reference->served_until_ms = clock_monotonic_ms() + reference->rule.timeout_ms;
+    }
+}
+
 static int answer_request(struct reference_process *reference, const struct chat_message *request,
                           struct chat_message *answer, struct error *error)
 {
@@ -238,11 +257,13 @@ static int answer_request(struct reference_process *reference, const struct chat
     case SERVICE_LIST:
         answer_list(&reference->rule, &answer->list);
         answer->timeout_ms = (int64_t)reference_list_timeout(&reference->rule);
+        answer->chat_id = served_chat(reference);
         return 0;
     case SERVICE_HEARTBEAT:
         if (!reference_heartbeat(&reference->rule, request->user)) {
             return error_set(error, ERROR_FIELD_VALUE, "user: has no rank yet");
         }
+        hear_chat(reference, request->chat_id);
         return 0;
     default:
         return error_set(error, ERROR_FIELD_VALUE, "service: \"%s\" is not one of the reference server's",

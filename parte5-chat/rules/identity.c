@@ -4,6 +4,9 @@
  * with another id. The chat that is already being served prevails, then the one on more servers, and then
  * that of the lowest number. The servers of the other chat wait, and stop once the winner is being served.
  *
+ * Servers with other SERVERS never meet, but may share a broker. So the reference server names the chat that
+ * is being served, and a new server stays away from the broker unless it or a peer holds that chat.
+ *
  * It guarantees: the logs of two chats never mix, although they use the same seqs and epochs.
  *
  * It does not recognise a server before 1.9.0, which sends no id. */

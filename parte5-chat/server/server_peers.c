@@ -154,7 +154,7 @@ void server_send_coordination(struct server *server, unsigned to, const struct c
     server_send_to_peer(server, to, &wire, message->type == MESSAGE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
 }
 
-void server_ask_reference(struct server *server)
+void server_ask_reference(struct server *server, uint64_t now_ms)
 {
     struct replicated_state *state = server->replicated;
     struct text empty = text_of("");
@@ -162,7 +162,14 @@ void server_ask_reference(struct server *server)
                                      .user = text_of(server->process.id),
                                      .message = text_of(server->members.names)};
 
-    if (candidacy_stage(&state->candidacy, server_rules_ms(server)) != CANDIDACY_WITHDRAWN) {
+    if (server_is_mute(server) || now_ms < state->next_heartbeat_ms) {
+        return;
+    }
+    state->next_heartbeat_ms = now_ms + state->timeout_ms / SERVER_HEARTBEATS_PER_TIMEOUT;
+    if (state->ranked && state->identities[server->self].standing == STANDING_SERVED) {
+        heartbeat.chat_id = identity_of(&server->chat);
+    }
+    if (candidacy_stage(&state->candidacy, now_ms) != CANDIDACY_WITHDRAWN) {
         server_send(server, &state->reference, &empty, 1, &heartbeat, CHAT_REQUEST);
     }
     server_send(server, &state->reference, &empty, 1, &(struct chat_message){SERVICE_LIST}, CHAT_REQUEST);
@@ -361,6 +368,9 @@ static void hear_reference(struct server *server, struct text bytes)
     peer_watch_hear(&state->reference_watch, &server->process.log, N_("the reference server"));
     if (answer->status != STATUS_ERROR && answer->description.length > 0) {
         log_lists_warning(server, answer->description);
+    }
+    if (answer->service == SERVICE_LIST) {
+        server_hear_served_chat(server, answer);
     }
     if (answer->service == SERVICE_RANK && answer->status != STATUS_ERROR) {
         hear_rank(server, answer->rank);

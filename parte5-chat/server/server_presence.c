@@ -2,7 +2,9 @@
  *
  *     its machine has lost its address       it acts as if it were paused (own_address.h)
  *     it holds the data of another chat      the same; it exits once the other chat is served (identity.c)
+ *     its reference server has another chat  the same
  *     it has lost the broker or its peers    it does not lead, or leaves the broker (fitness.c) */
+#include "common/base/min_max.h"
 #include "parte5-chat/server/server_replicated.h"
 
 #include "common/system/clock.h"
@@ -69,17 +71,88 @@ static bool yields_to_another_chat(struct server *server, uint64_t passed_ms)
     return true;
 }
 
-/* A server that has just started takes no clients until it has compared its chat with that of a peer. If the
- * peers are down or send no greetings, it waits only a moment. */
-static bool has_met_peers(const struct server *server)
+/* ---- another chat at the same reference server ---- */
+
+/* True if the reference server serves a chat that neither this server nor one of its peers holds. */
+static bool is_stranger(const struct server *server)
 {
-    for (unsigned peer = 1; peer <= server->members.count; peer++) {
-        if (server->replicated->links[peer].greetings > 0) {
-            return true;
+    const struct replicated_state *state = server->replicated;
+
+    for (unsigned i = 1; i <= server->members.count; i++) {
+        if (strcmp(state->identities[i].id.text, state->served.id.text) == 0) {
+            return false;
         }
     }
-    return server->members.count == 1 || server->replication.in_sync ||
-           server->replicated->awake_ms >= PROCESS_CONNECT_MS;
+    return state->served.id.text[0] != '\0' && !state->served.was_ours;
+}
+
+static unsigned count_greeting_peers(const struct server *server)
+{
+    unsigned count = 0;
+
+    for (unsigned peer = 1; peer <= server->members.count; peer++) {
+        count += server->replicated->links[peer].greetings > 0;
+    }
+    return count;
+}
+
+/* A chat that was just stopped is still named for a timeout, and a silent peer may hold the chat. In both
+ * cases this server only waits. */
+void server_hear_served_chat(struct server *server, const struct chat_message *list)
+{
+    struct replicated_state *state = server->replicated;
+    struct served_chat *served = &state->served;
+    uint64_t timeout_ms = MAX((uint64_t)list->timeout_ms, state->timeout_ms);
+    struct error error;
+
+    served->is_known = true;
+    text_copy(served->id.text, sizeof served->id.text, list->chat_id);
+    served->was_ours |= list->chat_id.length > 0 && text_equal(list->chat_id, identity_of(&server->chat));
+    if (!is_stranger(server) || served->foreign_ms < timeout_ms + state->patience_ms) {
+        return;
+    }
+    if (count_greeting_peers(server) == server->members.count - 1) {
+        error_set(
+            &error, ERROR_CONFIG,
+            "the reference server already serves another chat. To join it, use its SERVERS. To run a second "
+            "chat, set BROKER, PROXY and REFERENCE to processes of your own");
+        server_exit(server, &error);
+    } else if (!served->is_reported && log_begin(&server->process.log, LOG_WARNING, "elect")) {
+        served->is_reported = true;
+        log_string(&server->process.log, "state", "waits");
+        log_string(&server->process.log, "reason", "the reference server serves a chat that no peer holds");
+        log_string(
+            &server->process.log, "message",
+            "to join that chat, check SERVERS; to run a second chat, set BROKER, PROXY and REFERENCE to "
+            "processes of your own");
+        log_end(&server->process.log);
+    }
+}
+
+/* Returns true while this server must stay away from the served chat's broker. It then sends no heartbeat. */
+static bool yields_to_served_chat(struct server *server, uint64_t passed_ms)
+{
+    struct replicated_state *state = server->replicated;
+
+    if (!is_stranger(server)) {
+        state->served.foreign_ms = 0;
+        return false;
+    }
+    state->served.foreign_ms += passed_ms;
+    state->candidacy.is_disabled = true;
+    server_ask_reference(server, server_rules_ms(server));
+    return true;
+}
+
+/* A server that has just started takes no clients until it has compared its chat with those of a peer and of
+ * the reference server. If they are down or too old, it waits only a moment. */
+static bool has_compared_chats(const struct server *server)
+{
+    const struct replicated_state *state = server->replicated;
+    bool has_met_peers =
+        count_greeting_peers(server) > 0 || server->members.count == 1 || server->replication.in_sync;
+
+    return (has_met_peers && state->served.is_known) || state->awake_ms >= PROCESS_CONNECT_MS;
 }
 
 /* ---- lost links ---- */
@@ -112,7 +185,7 @@ void server_tick_candidacy(struct server *server, uint64_t now_ms, struct coordi
 
     candidacy_tick(candidacy, server_describe_links(server), now_ms, out);
     bool is_cut_off = !fitness_may_answer(fitness);
-    server_use_broker(server, !is_cut_off && has_met_peers(server));
+    server_use_broker(server, !is_cut_off && has_compared_chats(server));
     if (fitness->verdict == before || (was_cut_off && is_cut_off)) {
         return;
     }
@@ -143,7 +216,7 @@ bool server_check_presence(struct server *server, uint64_t passed_ms)
     if (is_present) {
         update_identity(server);
         server_tick_links(server, passed_ms);
-        is_present = !yields_to_another_chat(server, passed_ms);
+        is_present = !yields_to_another_chat(server, passed_ms) && !yields_to_served_chat(server, passed_ms);
     }
     if (is_present) {
         server_watch_members(server, passed_ms);

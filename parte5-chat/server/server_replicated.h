@@ -40,6 +40,15 @@ struct server_route {
     struct text frames[ZMQ_FRAMES_MAX];
 };
 
+/* The chat that is being served, according to the reference server. */
+struct served_chat {
+    bool is_known;       /* the reference server has answered */
+    struct uuid id;      /* empty if it knows of no chat */
+    uint64_t foreign_ms; /* how long neither this server nor a peer has held that chat */
+    bool was_ours;       /* it has named this server's chat, so no later answer stops this server */
+    bool is_reported;    /* the log says that this server waits */
+};
+
 struct replicated_state {
     struct text names[SERVERS_MAX + 1]; /* the members' names, by number */
     bool majority;                      /* QUORUM=majority */
@@ -67,7 +76,8 @@ struct replicated_state {
     struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */
     struct identity identities[SERVERS_MAX + 1]; /* by number, including this server's */
     uint64_t foreign_ms;                         /* how long this server has yielded to another chat */
-    uint64_t awake_ms;                           /* the time since the start, without pauses */
+    struct served_chat served;
+    uint64_t awake_ms; /* the time since the start, without pauses */
 };
 
 /* After a failed commit, a server takes no part in elections and replication. */
@@ -82,8 +92,9 @@ static inline bool server_is_mute(const struct server *server)
 void server_listen(struct server *server);
 void server_connect_peers(struct server *server);
 
-/* Asks the reference server for its list. A server that is fit to lead first sends a heartbeat. */
-void server_ask_reference(struct server *server);
+/* If it is time, asks the reference server for its list. A server that is fit to lead first sends a
+ * heartbeat. */
+void server_ask_reference(struct server *server, uint64_t now_ms);
 
 /* Copies the message and sends it after the next commit, possibly in a batch. */
 void server_send_replication(struct server *server, unsigned to, const struct replication_message *message);
@@ -115,6 +126,9 @@ void server_watch_members(struct server *server, uint64_t passed_ms);
 void server_start_afresh(struct server *server);
 
 /* ---- server_presence.c ---- */
+
+/* Takes the id of the served chat from the reference server's list. */
+void server_hear_served_chat(struct server *server, const struct chat_message *list);
 
 /* See `check_presence` in struct server_mode. */
 bool server_check_presence(struct server *server, uint64_t passed_ms);

@@ -102,7 +102,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
         return (struct service){"rank", .request = BIT(USER), .request_optional = BIT(MESSAGE),
                                 .answer = BIT(RANK)};
     case SERVICE_LIST:
-        return (struct service){"list", .answer = BIT(LIST), .answer_optional = BIT(TIMEOUT)};
+        return (struct service){"list", .answer = BIT(LIST), .answer_optional = BIT(TIMEOUT) | BIT(CHAT_ID)};
     case SERVICE_HEARTBEAT:
         return (struct service){"heartbeat", .request = BIT(USER), .request_optional = BIT(MESSAGE),
                                 .answer_optional =

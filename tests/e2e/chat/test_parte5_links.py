@@ -6,7 +6,11 @@ import shutil
 import sys
 from pathlib import Path
 
-from chat import Chat
+import zmq
+
+from chat import Chat, addresses_of
+from chat_client import Socket
+from chat_process import Process
 from chat_steps import create_ana_and_geral, post, posts_in, texts
 from chat_volume import SharedChat
 from ordem import wait_until
@@ -283,6 +287,41 @@ def test_a_server_joins_by_itself_if_its_other_chat_had_no_writes():
             assert posts_in(chat.same_data()) == count * ["ours"]
             wait_until(chat.strongest_leads, "server1 leads")
             client.ask("login", user="ana")  # with this write, server2 learns that it is in sync
+
+
+def start_stranger(chat, *ports):
+    """Starts the first server of another SERVERS at this chat's broker, once the reference server knows the chat."""
+    with Socket(zmq.REQ, chat.reference.endpoint("REFERENCE_PORT")) as reference:
+        wait_until(lambda: "chat_id" in reference.ask("list"), "the id of the chat")
+    addresses = {
+        "BROKER": chat.broker.address("SERVERS_PORT"),
+        "PROXY": chat.proxy.address("SERVERS_PORT"),
+        "REFERENCE": chat.reference.address("REFERENCE_PORT"),
+    }
+    return Process("server", **(chat.settings | addresses | {"SERVERS": addresses_of(ports)}))
+
+
+def test_the_server_of_a_second_chat_takes_no_requests_from_the_first_chats_broker():
+    with Chat(1) as chat, chat.client() as client, hold_port() as own, hold_port() as peer:
+        create_ana_and_geral(client)
+        with start_stranger(chat, own, peer) as waiting:
+            wait_for_words(waiting, "elect", "a chat that no peer holds")
+            for text in "one", "two":
+                post(client, text)
+        with start_stranger(chat, own) as alone:
+            alone.expect_refusal("already serves another chat")
+        assert posts_in(chat.same_data()) == ["one", "two"]
+
+
+def test_a_chat_that_starts_afresh_is_no_stranger_to_its_reference_server():
+    with Chat(1) as chat, chat.client() as client:
+        with Socket(zmq.REQ, chat.reference.endpoint("REFERENCE_PORT")) as reference:
+            old = wait_until(lambda: reference.ask("list").get("chat_id"), "the id of the chat")
+            chat.servers[1].kill()
+            shutil.rmtree(folder_of(chat, 1))
+            chat.start_server(1)
+            wait_until(lambda: reference.ask("list").get("chat_id", old) != old, "the id of the new chat")
+        create_ana_and_geral(client)
 
 
 def test_a_server_with_the_volume_of_another_chat_stops():
