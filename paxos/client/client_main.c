@@ -329,6 +329,15 @@ static void print_usage(FILE *out)
           out);
 }
 
+/* `docker exec` inherits the NODE_ID of its container, whose client already runs. Its user wants a prompt. */
+static bool is_service_running(void)
+{
+    const char *group = config_text(GROUP_FOLDER_VARIABLE, NULL);
+
+    return group != NULL &&
+           group_folder_is_running(group, STRING_OF("client-%s", config_text("NODE_ID", "")));
+}
+
 int client_main(int argc, char **argv)
 {
     static struct client_process state; /* lives until the program exits */
@@ -363,7 +372,7 @@ int client_main(int argc, char **argv)
     if (proposers == NULL) {
         return refuse(_("no proposer given: use --target HOST:PORT, or set PROPOSERS"));
     }
-    if (config_text("NODE_ID", NULL) != NULL) {
+    if (config_text("NODE_ID", NULL) != NULL && !is_service_running()) {
         return run_service(client, proposers);
     }
     return run_console(client, proposers, "PROPOSERS");

@@ -140,7 +140,7 @@ def pages_share_one_store():
 
 
 def speaks_at_a_terminal():
-    command = ["client-1", "paxos", "client", "--target", "proposer-1:8080"]
+    command = ["client-1", "paxos", "client"]
     with Terminal("> ", "exec", "-it", *command) as person:
         check(
             "docker exec -it " + " ".join(command) + ": a prompt",

@@ -12,8 +12,9 @@ import threading
 import time
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
-from ordem import LIMIT, Skip, environment_without, program, succeeds, wait_until
+from ordem import LIMIT, Skip, environment_without, program, scratch_folder, succeeds, wait_until
 from paxos import Cluster, request
 from ports import hold_port, hold_ports
 from pseudo_terminal import PseudoTerminal
@@ -240,6 +241,32 @@ def test_answers_are_text_at_a_terminal_unless_json_is_asked_for():
         assert answers == ["ok", r'x = "\"1\""', "y = null", r'{"x":"\"1\""}'], answers
         assert error.startswith("error: SET needs"), error
         assert json.loads(shown("--json")[1])["value"] == '"1"'
+
+
+def test_a_client_that_inherits_the_settings_of_a_running_one_is_a_prompt_or_names_the_option():
+    """As under `docker exec client-1 paxos client`."""
+    with scratch_folder() as shared, Cluster(
+        proposers=1, acceptors=1, learners=1, clients=1, LAB_GROUP_DIR=shared
+    ) as cluster:
+        cluster.start().leader()
+        entries = Path(f"/proc/{cluster.clients[0].process.pid}/environ").read_text().rstrip("\0").split("\0")
+        inherited = dict(entry.split("=", 1) for entry in entries)
+
+        def run(**settings):
+            command = [program("paxos"), "client"]
+            return subprocess.run(
+                command,
+                input="SET x 1\n",
+                env=inherited | settings,
+                capture_output=True,
+                text=True,
+                timeout=LIMIT,
+            )
+
+        beside = run()
+        assert beside.returncode == 0 and json.loads(beside.stdout)["status"] == "decided", beside
+        outside = run(LAB_GROUP_DIR="")
+        assert outside.returncode == 1 and "--target" in outside.stderr, outside
 
 
 def test_the_judge_finds_the_commands_of_all_clients_in_the_logs():
