@@ -14,7 +14,7 @@ copies := $(filter-out %/short.c %/order.c %/sequencer.c, \
 # A student's rule for a version up to 1.5.0 may include common/text.h, which is now common/base/text.h. Each such
 # header gets a namesake in build/include that includes it.
 old_headers := build/include/common
-moved_headers := $(wildcard $(addsuffix /*.h,common/base common/json common/log common/system lab/base) lab/rule/rule_program.h)
+moved_headers := $(wildcard $(addsuffix /*.h,common/base common/json common/log common/system lab/base))
 ready: $(old_headers)
 $(old_headers):
 	$(Q)mkdir -p $@.new && for header in $(moved_headers) common/net/faults/faults.h; do \

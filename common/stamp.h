@@ -8,6 +8,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* A rule in another language may have its own fields. They travel as a string that begins with one of these
+ * marks (lab/rule/rule_message.h). */
+#define STAMP_WITH_FIELDS "with: "
+#define STAMP_AS_FIELDS   "as: "
+
+static inline bool stamp_has_fields(struct text stamp)
+{
+    return text_skip(&stamp, "\"" STAMP_WITH_FIELDS) || text_skip(&stamp, "\"" STAMP_AS_FIELDS);
+}
+
 /* A copy of `message` whose stamp is a list of these numbers: [3,0,1]. The caller owns the copy. */
 struct message *stamp_put(const struct message *message, const int64_t *numbers, size_t count);
 

@@ -9,7 +9,7 @@
 
 # The lab and the tests link all of common/, as two libraries. The first has no event loop, and includes lab/base.
 core_sources := $(wildcard common/*.c) $(call sources_in,common/base common/json common/log common/system lab/base)
-core_sources += common/net/faults/faults.c lab/rule/rule_program.c
+core_sources += common/net/faults/faults.c $(patsubst %,lab/rule/rule_%.c,answer failure message program)
 net_sources := $(filter-out $(core_sources),$(call sources_in,common/loop common/net common/term common/replica))
 core_library := $(OUT)/libcore.a
 net_library := $(OUT)/libnet.a

@@ -1,7 +1,9 @@
 /* A replica's store, and the answers that its clients get from it. */
 #include "common/replica/replica.h"
 
+#include "common/base/random.h"
 #include "common/base/words.h"
+#include "common/stamp.h"
 
 struct text replica_snapshot(struct replica *replica)
 {
@@ -65,6 +67,24 @@ void replica_deliver(struct replica *replica, const struct message *message)
     if (request != NULL && request->wait && request->call != NULL) {
         request_reply(request, reply);
     }
+}
+
+bool replica_is_repeat(struct replica *replica, const struct message *message)
+{
+    if (message->command_type == COMMAND_RULE) {
+        return false;
+    }
+    bool is_applied = recent_find(&replica->applied, message->message_uuid, NULL);
+    struct text sender = message_last_sender(message);
+    if (!stamp_has_fields(message->stamp) || text_is(sender, replica->shell.id)) {
+        return is_applied;
+    }
+    const uint64_t hashes[] = {random_mix(random_hash(message->message_uuid), random_hash(sender)),
+                               random_mix(random_hash(message->stamp), (uint64_t)message->seq)};
+    struct uuid copy = uuid_format((const uint8_t *)hashes);
+    bool has_come = recent_find(&replica->copies, text_of(copy.text), NULL);
+    recent_add(&replica->copies, text_of(copy.text), 0);
+    return is_applied && has_come;
 }
 
 void replica_log_discard(struct replica *replica, const struct message *message)

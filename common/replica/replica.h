@@ -24,6 +24,7 @@ struct replica {
 
     struct kv_store store;
     struct recent applied; /* commands in the store, with their seq */
+    struct recent copies;  /* received commands with a rule's own fields, by a hash of the whole message */
     int64_t applied_seq;   /* parts 3 and 4: the number of the last of them */
     struct buffer snapshot;
 
@@ -45,6 +46,10 @@ int replica_main(struct replica *replica, int argc, char **argv);
  * commands arrive at on_message. Without it the node is their only source, and publishes only while it holds
  * its name. */
 int replica_join(struct replica *replica, const struct amqp_step *target, bool listens, struct error *error);
+
+/* True for a copy of a command that the store has. A rule may add its own fields to that command, as in an
+ * acknowledgement. From another node, such a message is a copy only if it has come before. */
+bool replica_is_repeat(struct replica *replica, const struct message *message);
 
 /* Handles a retry. Returns true, and takes over the call, if the command is already applied or pending. */
 bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const struct message *message,

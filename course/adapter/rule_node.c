@@ -5,6 +5,8 @@
 #include "common/json/json.h"
 #include "course/engine/base/body.h"
 #include "course/engine/exercise/exercise.h"
+#include "lab/rule/rule_answer.h"
+#include "lab/rule/rule_message.h"
 #include "lab/rule/rule_program.h"
 
 #include <assert.h>
@@ -107,20 +109,15 @@ static void follow(struct adapter *adapter, struct rule_node *node, const struct
     }
 }
 
-static void ignore_state(struct text name, int64_t value)
-{
-    (void)name;
-    (void)value;
-}
-
 /* Completes the event in `adapter->event`, gives it to the node's rule, and translates the rule's actions. */
 static void ask_rule(struct adapter *adapter, struct rule_node *node)
 {
     buffer_add_string(&adapter->event, "}\n");
     struct text event = buffer_text(&adapter->event);
     struct text answer = rule_program_ask(text_of(node_name(node->number)), event);
+    struct rule_host host = {.node_id = text_of(node_name(node->number)), .message_max = MESSAGE_STREAM_MAX};
 
-    rule_answer_take(event, answer, &adapter->actions, ignore_state);
+    rule_answer_take(&host, event, answer, &adapter->actions);
     for (size_t i = 0; i < adapter->actions.count; i++) {
         const struct action *action = &adapter->actions.items[i];
         if (action->type == ACTION_SEND) {
@@ -266,8 +263,14 @@ static void on_request(struct adapter *adapter, struct rule_node *node, struct t
 
 static void on_message(struct adapter *adapter, struct rule_node *node, struct text event)
 {
-    buffer_add_string(&adapter->event, "{\"event\":\"receive\",\"message\":");
     add_message_of_body(&adapter->event, body_member(event, "body"), body_member(event, "sender"));
+    struct message *message = message_decode(buffer_text(&adapter->event), SIZE_MAX, NULL);
+
+    assert(message != NULL); /* add_body has written it */
+    buffer_clear(&adapter->event);
+    buffer_add_string(&adapter->event, "{\"event\":\"receive\"");
+    rule_add_message(&adapter->event, message);
+    message_unref(message);
     ask_rule(adapter, node);
     record_activity(adapter, node);
 }

@@ -11,100 +11,236 @@ A rule is a class with a method for each event, named as in order.h. A method re
 
     ordem.run(Multipub)
 
-Messages are dictionaries with "message_uuid", "sender_id", "key", "value" and, once they are numbered, "seq".
-Print your own output to standard error: standard output carries the answers.
+A command is a dictionary with "message_uuid", "sender_id", "key", "value" and, once it is numbered, "seq".
+Add your own fields to it, or send messages of any other form. A message is copied when it is sent.
+What a rule prints goes to standard error.
 """
 
+from __future__ import annotations
+
+import functools
 import json
+import os
 import sys
+from types import AsyncGeneratorType, CoroutineType, FrameType, GeneratorType
+from typing import Any, Dict, Iterator, TextIO
+
+Action = Dict[str, Any]
 
 
-def send(message, to=None):
+def send(message: Any, to: str | None = None) -> Action:
     """Sends to all nodes; in Parte 3, to the sequencer. In parts 1 and 2, `to` names a single receiver."""
-    action = {"action": "send", "message": message}
+    action = _action("send", message)
     return action if to is None else dict(action, to=to)
 
 
-def deliver(message):
+def deliver(message: Any) -> Action:
     """The node applies the command to its store."""
-    return {"action": "deliver", "message": message}
+    return _action("deliver", message)
 
 
-def hold(message):
+def hold(message: Any) -> Action:
     """Logs that the rule holds the message back."""
-    return {"action": "hold", "message": message}
+    return _action("hold", message)
 
 
-def discard(message):
+def discard(message: Any) -> Action:
     """Logs that the message is a duplicate."""
-    return {"action": "discard", "message": message}
+    return _action("discard", message)
 
 
-def recover():
+def recover() -> Action:
     """The node asks its peers for the missing commands."""
     return {"action": "recover"}
 
 
-def record(message):
+def record(message: Any) -> Action:
     """Parte 4: the leader writes the update to its disk."""
-    return {"action": "record", "message": message}
+    return _action("record", message)
 
 
-def refuse(command):
+def refuse(command: Any) -> Action:
     """Parte 4: the node tells the client that it does not lead."""
-    return {"action": "refuse", "message": command}
+    return _action("refuse", command)
 
 
-def step_down():
+def step_down() -> Action:
     """Parte 4: the node stops leading."""
     return {"action": "step_down"}
 
 
 class Rule:
-    """Ignores all events. `state` names the attributes that the node reads.
+    """Ignores all events.
 
-    Parte 3 reads next_seq, known_seq and installed, which is the result of the last `install`. Parte 4 also
-    reads epoch, known_epoch and leading. Its leader numbers a command with dict(command, seq=..., epoch=...).
+    Parte 3 reads the attributes next_seq, known_seq and installed, which is the result of the last `install`.
+    Parte 4 also reads epoch, known_epoch and leading. Its leader numbers a command with
+    dict(command, seq=..., epoch=...).
     """
 
-    state = ()
-
-    def init(self, node_id, members):
+    def init(self, node_id: str, members: list[str]) -> Any:
         pass
 
-    def submit(self, command):
+    def submit(self, command: Any) -> Any:
         pass
 
-    def receive(self, message):
+    def receive(self, message: Any) -> Any:
         pass
 
-    def tick(self, now_ms):
+    def tick(self, now_ms: int) -> Any:
         pass
 
-    def hear(self, *position):
+    def hear(self, *position: int) -> Any:
         """The position is `seq` in Parte 3, and `epoch, seq` in Parte 4."""
 
-    def install(self, *position):
+    def install(self, *position: int) -> Any:
         """The position is as in `hear`."""
 
-    def give_up(self):
+    def give_up(self) -> Any:
         pass
 
-    def lead(self, epoch):
+    def lead(self, epoch: int) -> Any:
         pass
 
 
-def run(rule_class):
-    """Answers events until the node exits. Each "init" creates a new rule object."""
-    answers, sys.stdout = sys.stdout, sys.stderr
+def run(rule_class: Any) -> None:
+    """Answers events until the node exits. Each "init" creates a new rule object.
+
+    It does nothing while its file is being imported, so one rule can extend another.
+    """
+    if _is_importing(sys._getframe(1)):
+        return
+    answers = _take_stdout()
     for line in sys.stdin:
-        event = json.loads(line)
+        event = json.loads(line, object_hook=_restore if '{"(' in line else None)
         name = event.pop("event")
         if name == "init":
             rule = rule_class()
-        handler = getattr(rule, name)
-        actions = list(handler(*event.values()) or ())
-        if rule.state:
-            state = {attribute: getattr(rule, attribute) for attribute in rule.state}
-            actions.append({"action": "state", **state})
-        print(json.dumps(actions), file=answers, flush=True)
+        answers.write(f"[{','.join(_answer(rule, name, event))}]\n")
+        answers.flush()
+
+
+# ---- Events. A rule needs nothing below this line. ----
+
+_STATE = "next_seq", "known_seq", "installed", "epoch", "known_epoch", "leading"
+
+
+class _NotAnAction(TypeError):
+    pass
+
+
+def _is_importing(frame: FrameType | None) -> bool:
+    while frame is not None and not frame.f_code.co_filename.startswith("<frozen importlib"):
+        frame = frame.f_back
+    return frame is not None
+
+
+@functools.lru_cache(maxsize=None)
+def _take_stdout() -> TextIO:
+    """Returns the channel for the answers. All other output then goes to standard error."""
+    answers = open(os.dup(1), "w", encoding="utf-8")
+    os.dup2(2, 1)
+    sys.stdout.flush()
+    sys.stdout = sys.stderr
+    return answers
+
+
+@functools.lru_cache(maxsize=1)
+def _has_own_tick(rule_class: Any) -> bool:
+    """True if the rule calls `tick` itself and needs no time for it, as for a Lamport clock."""
+    code = getattr(rule_class.tick, "__code__", None)
+    if code is None or "now_ms" in code.co_varnames:
+        return False
+    needs_argument = code.co_argcount - len(rule_class.tick.__defaults__ or ()) > 1
+    methods = [each for base in rule_class.__mro__ for each in vars(base).values()]
+    is_called = any("tick" in each.__code__.co_names for each in methods if hasattr(each, "__code__"))
+    return is_called and not needs_argument
+
+
+def _answer(rule: Any, name: str, event: dict[str, Any]) -> Iterator[str]:
+    handler = getattr(rule, name)
+    if not callable(handler):  # a variable of the rule has the event's name
+        method = getattr(type(rule), name, None)
+        handler = functools.partial(method, rule) if callable(method) else None
+    if handler is not None and not (name == "tick" and _has_own_tick(type(rule))):
+        yield from _write_actions(handler(*event.values()))
+
+    state = {field: value for field in _STATE if isinstance(value := getattr(rule, field, None), int)}
+    if state:
+        yield _write({"action": "state", **state})
+
+
+def _write_actions(result: Any) -> Iterator[str]:
+    """A method may return an action, or yield or return any number of them. Other results are ignored."""
+    if isinstance(result, (CoroutineType, AsyncGeneratorType)):
+        raise _NotAnAction
+    if isinstance(result, dict):
+        if "action" not in result:
+            raise _NotAnAction
+        yield _write(result)
+    elif hasattr(result, "__iter__") and not isinstance(result, str):
+        for item in result:
+            try:
+                yield from _write_actions(item)
+            except _NotAnAction as error:
+                if isinstance(result, GeneratorType) and not isinstance(item, GeneratorType):
+                    result.throw(error)  # the traceback then has the line of the yield
+                raise
+
+
+# ---- Messages. A value whose type JSON lacks travels with that type, as in {"(tuple)":[1,2]}. ----
+
+_write = json.JSONEncoder(separators=(",", ":"), allow_nan=False, ensure_ascii=False).encode
+
+_PLAIN_FIELDS = "value", "seq", "epoch", "stamp"  # the node reads these, so they are plain JSON
+
+
+class _NumberedDict(Dict[Any, Any]):
+    """A received dict with numbers as keys. It also finds 1 by "1", which plain JSON would make of it."""
+
+    def find(self, key: Any) -> Any:
+        is_number = isinstance(key, str) and key.lstrip("-").isdigit()
+        return int(key) if is_number and not super().__contains__(key) else key
+
+    def __getitem__(self, key: Any) -> Any:
+        return super().__getitem__(self.find(key))
+
+    def __contains__(self, key: Any) -> bool:
+        return super().__contains__(self.find(key))
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        return super().get(self.find(key), default)
+
+
+_TYPES: dict[str, Any] = {"(tuple)": tuple, "(set)": set, "(frozenset)": frozenset, "(dict)": _NumberedDict}
+
+
+def _action(name: str, message: Any) -> Action:
+    """The member "at" lets the node name the line if it refuses the action."""
+    if isinstance(message, dict) and all(isinstance(key, str) for key in message):
+        message = {key: item if key in _PLAIN_FIELDS else _with_types(item) for key, item in message.items()}
+    else:
+        message = _with_types(message)
+    caller = sys._getframe(2)
+    place = f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}"
+    return {"action": name, "message": json.loads(_write(message).encode()), "at": place}
+
+
+def _with_types(value: Any) -> Any:
+    if isinstance(value, str):
+        return value
+    if isinstance(value, list):
+        return [_with_types(item) for item in value]
+    if isinstance(value, dict):
+        is_plain = all(isinstance(key, str) for key in value) and value.keys().isdisjoint(_TYPES)
+        if is_plain:
+            return {key: _with_types(item) for key, item in value.items()}
+        return {"(dict)": [_with_types(list(pair)) for pair in value.items()]}
+    for kind in tuple, set, frozenset:
+        if isinstance(value, kind):
+            return {f"({kind.__name__})": [_with_types(item) for item in value]}
+    return value
+
+
+def _restore(fields: dict[str, Any]) -> Any:
+    name = next(iter(fields), "")
+    return _TYPES[name](fields[name]) if len(fields) == 1 and name in _TYPES else fields

@@ -7,8 +7,6 @@ PATIENCE_MS = 500  # how long a gap may last before the node asks its peers
 
 
 class Sequencer(ordem.Rule):
-    state = "next_seq", "known_seq", "installed"
-
     def init(self, node_id, members):
         self.next_seq = 1  # the next number to deliver
         self.known_seq = 0  # the highest known number; a command is missing unless it is below next_seq

@@ -40,7 +40,7 @@ bool demo_blame_rule(struct demo *demo, const struct demo_run *run)
         fail_rule(demo, run->row, &failure);
         return true;
     }
-    if (!rule_failure_find(&run->options, &failure)) {
+    if (!rule_failure_find(run->options.directory, run->options.members[MEMBER_NODE], &failure)) {
         return false;
     }
     /* A restarted node gets messages about commands that it has forgotten. Few rules expect that. */

@@ -202,7 +202,8 @@ static void disguise_as_command(cJSON *line)
 
     if (stamp != NULL) {
         id ^= random_hash(text_of(stamp));
-        cJSON_AddStringToObject(line, "key", stamp);
+        const char *text = cJSON_GetStringValue(logged_member(line, "stamp")); /* without its escapes */
+        cJSON_AddStringToObject(line, "key", text != NULL ? text : stamp);
     }
     cJSON_AddStringToObject(line, "message_uuid", STRING_OF("%" PRIx64, id));
     cJSON_free(stamp);

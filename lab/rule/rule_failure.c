@@ -1,55 +1,72 @@
 #include "lab/rule/rule_failure.h"
 
-#include "common/base/words.h"
+#include "common/json/json.h"
 #include "common/system/file.h"
-#include "lab/rule/rule_source.h"
 
-#define SCREEN_MAX (16 * 1024) /* bytes that are read from the end of a screen file */
-#define WORDS_MAX  250
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
 
-/* Returns the problem that rule_give_up has printed, or an empty text. */
-static struct text find_problem(struct text screen)
+#define EVENTS_MAX (1024 * 1024) /* bytes */
+
+void rule_failure_record(struct text place, const char *problem)
 {
-    while (screen.length > 0) {
-        struct text line = text_take(&screen, '\n');
-        if (text_skip(&line, _("Problem:"))) {
-            return text_trim(line);
-        }
+    const char *path = secure_getenv(RULE_FAILURE_VARIABLE); /* a simulated node has another getenv */
+    int file = path != NULL ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666) : -1;
+    struct buffer event = {0};
+
+    if (file < 0) {
+        return;
     }
-    return text_of("");
+    json_add_string(&event, "{\"at\":", place);
+    json_add_string(&event, ",\"problem\":", text_of(problem));
+    buffer_add_string(&event, "}\n");
+    file_write(file, buffer_text(&event));
+    close(file);
+    buffer_free(&event);
 }
 
-static bool read_screen(struct text screen, struct error *error)
+static void keep_first(const struct json_object *event, const char *name, char *out, size_t size)
 {
-    struct text problem = find_problem(screen);
-    struct text place = rule_source_find_line(screen, " ");
-    struct buffer words = {0};
+    const struct json_member *member = json_object_value(event, name);
 
-    if (problem.length == 0) {
+    if (out[0] == '\0' && member != NULL) {
+        text_copy(out, size, text_cut(member->text, size - 1));
+    }
+}
+
+bool rule_failure_read(const char *path, struct error *error)
+{
+    struct buffer lines = {0};
+    struct json_object event = {0};
+    char place[80] = "";
+    char problem[230] = "";
+
+    file_read(path, EVENTS_MAX, &lines);
+    for (struct text rest = buffer_text(&lines); rest.length > 0;) {
+        json_object_read(&event, text_take(&rest, '\n'), NULL);
+        keep_first(&event, "at", place, sizeof place);
+        keep_first(&event, "problem", problem, sizeof problem);
+    }
+    json_object_free(&event);
+    buffer_free(&lines);
+    if (place[0] == '\0' && problem[0] == '\0') {
         return false;
     }
-    bool names_only_function =
-        place.length > 0 && text_is((struct text){place.bytes + place.length - 2, 2}, "()");
-    buffer_add_text(&words, place.length > 0 ? place : problem);
-    if (names_only_function) { /* as for a rule in C */
-        buffer_add_string(&words, ": ");
-        buffer_add_text(&words, problem);
+    if (place[0] != '\0' && problem[0] != '\0') {
+        error_set(error, ERROR_PROCESS, "%s: %s", place, problem);
+    } else {
+        error_set(error, ERROR_PROCESS, "%s", place[0] != '\0' ? place : problem);
     }
-    error_set(error, ERROR_PROCESS, "%.*s", WORDS_MAX, buffer_string(&words));
-    buffer_free(&words);
     return true;
 }
 
-bool rule_failure_find(const struct run_options *run, struct error *error)
+bool rule_failure_find(const char *run_folder, unsigned node_count, struct error *error)
 {
-    struct buffer screen = {0};
-    bool is_found = false;
-
-    for (unsigned node = 1; run->program_count > 0 && !is_found && node <= run->members[MEMBER_NODE];
-         node++) {
-        file_read_tail(PATH_OF("%s/node%u.screen.txt", run->directory, node), SCREEN_MAX, &screen);
-        is_found = read_screen(buffer_text(&screen), error);
+    for (unsigned node = 1; node <= node_count; node++) {
+        if (rule_failure_read(PATH_OF("%s/node%u" RULE_FAILURE_EXTENSION, run_folder, node), error)) {
+            return true;
+        }
     }
-    buffer_free(&screen);
-    return is_found;
+    return false;
 }

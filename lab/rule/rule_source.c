@@ -25,7 +25,13 @@ struct text rule_source_stem(const char *path)
     return dot != NULL ? (struct text){name, (size_t)(dot - name)} : text_of(name);
 }
 
-struct text rule_source_find_line(struct text output, const char *word)
+/* As in "error", the Portuguese "erro", and Python's "SyntaxError". */
+static bool is_error(struct text message)
+{
+    return text_contains(message, text_of("erro")) || text_contains(message, text_of("Error"));
+}
+
+struct text rule_source_find_error(struct text output)
 {
     while (output.length > 0) {
         struct text line = text_take(&output, '\n');
@@ -35,7 +41,7 @@ struct text rule_source_find_line(struct text output, const char *word)
 
         text_copy(file, sizeof file, text_take(&rest, ':'));
         if (rule_source_language(file) != RULE_IN_NO_LANGUAGE &&
-            text_to_int(text_take(&rest, ':'), 0, INT32_MAX, &number) && text_contains(rest, text_of(word))) {
+            text_to_int(text_take(&rest, ':'), 0, INT32_MAX, &number) && is_error(rest)) {
             size_t folder_length = (size_t)(basename(file) - file);
             return (struct text){line.bytes + folder_length, line.length - folder_length};
         }

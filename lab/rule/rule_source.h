@@ -12,8 +12,8 @@ enum rule_language rule_source_language(const char *path);
 /* "isis" for "rules/isis.py". */
 struct text rule_source_stem(const char *path);
 
-/* Returns the first line of the form FILE:LINE:… that contains `word`, without the folder of FILE. The text
- * is empty if there is no such line. */
-struct text rule_source_find_line(struct text output, const char *word);
+/* Returns a compiler's first line of the form FILE:LINE:… that reports an error, without the folder of FILE.
+ * The text is empty if there is no such line. */
+struct text rule_source_find_error(struct text output);
 
 #endif

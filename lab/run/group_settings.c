@@ -8,6 +8,7 @@
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/plan/short_program.h"
+#include "lab/rule/rule_failure.h"
 #include "lab/rule/rule_program.h"
 
 #include <errno.h>
@@ -160,6 +161,8 @@ static void add_node_settings(const struct member *node, struct environment *own
     buffer_free(&names);
     if (member_rule(node) != NULL) {
         environment_add(own, RULE_PROGRAM_VARIABLE "=%s", member_rule(node));
+        environment_add(own, RULE_FAILURE_VARIABLE "=%s/%s" RULE_FAILURE_EXTENSION, group->options->directory,
+                        node->name);
     }
 }
 

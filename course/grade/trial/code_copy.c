@@ -4,11 +4,8 @@
 #include "course/grade/base/files.h"
 #include "course/grade/task/code_structure.h"
 #include "course/grade/task/skeletons.h"
-#include "lab/base/encoding.h"
 
-#include <stdlib.h>
-
-/* The lab starts a rule in Java by the name of its file, so that must be the name of a class. */
+/* Java's compiler refuses a public class in a file of another name. */
 static const char *name_java_rule(const struct chosen_source *main)
 {
     const char *name = basename(main->name);
@@ -56,27 +53,7 @@ static void keep_own_headers(struct source_choice *choice)
     choice->count = count;
 }
 
-/* A rule in Python or Java gets the lab's helper, whatever the student's copy has become. In Java it joins
- * the rule's package, because a package cannot use a class without one. */
-static bool write_helper(const struct grading *grading, const struct source *main, const char *folder)
-{
-    const char *name = main->language == LANGUAGE_JAVA ? "Ordem.java" : "ordem.py";
-    char *helper = utf8_from_file(skeleton_source_path(&grading->task, PATH_OF(RULE_HELPERS "/%s", name)));
-    struct buffer text = {0};
-
-    if (main->package.length > 0) {
-        buffer_add_format(&text, "package %.*s; ", (int)main->package.length, main->package.bytes);
-    }
-    buffer_add_text(&text, text_of(helper));
-    bool written =
-        helper != NULL && path_write(PATH_OF("%s/%s", folder, name), buffer_text(&text), NULL) == 0;
-    buffer_free(&text);
-    free(helper);
-    return written;
-}
-
-static bool write_choice(const struct grading *grading, const struct source_choice *choice,
-                         struct result *result)
+static bool write_choice(const struct source_choice *choice, struct result *result)
 {
     const char *folder = PATH_OF("%s/rule", result->work);
     const struct chosen_source *main = &choice->items[0];
@@ -93,9 +70,6 @@ static bool write_choice(const struct grading *grading, const struct source_choi
         result->structure += code_structure(file->source);
     }
     text_copy(result->main, sizeof result->main, text_of(main->name));
-    if (grading->interface == INTERFACE_RULE && main->source->language != LANGUAGE_C) {
-        return write_helper(grading, main->source, folder);
-    }
     return true;
 }
 
@@ -111,7 +85,7 @@ void code_copy(const struct grading *grading, struct codes *codes, const struct 
     }
     choice.items[0].name = name_main(grading, main, &choice.items[0]);
     result->language = main->source.language;
-    if (write_choice(grading, &choice, result)) {
+    if (write_choice(&choice, result)) {
         text_copy(result->file, sizeof result->file,
                   text_cut(text_of(main->file->path), sizeof result->file - 1));
         text_make_printable(result->file);

@@ -6,9 +6,9 @@
 #include "lab/base/arguments.h"
 #include "lab/base/program_image.h"
 #include "lab/plan/short_program.h"
+#include "lab/rule/builder/rule_recipe.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
-#include "lab/sim/try/rule_copy.h"
 #include "lab/sim/try/try_program.h"
 
 #include <errno.h>
@@ -18,31 +18,13 @@
 struct build {
     struct task task;
     const char *path;      /* of the user's file */
-    char home[PATH_MAX];   /* its folder, which may have further modules */
+    char source[PATH_MAX]; /* the same, but absolute */
     char folder[PATH_MAX]; /* of the results */
-    char copy[PATH_MAX];   /* of the file, in UTF-8 */
     struct buffer diagnostics;
-    struct arguments start; /* the command that runs the rule */
+    struct rule_recipe recipe;
 };
 
 /* ---- the languages ---- */
-
-/* Returns ERROR_PROCESS if the tool fails, or if `package` is not installed. */
-static int run_tool(struct build *build, const char *const *words, const char *package, struct error *error)
-{
-    int status = subprocess_run(&(struct subprocess){.arguments = words,
-                                                     .output = STREAM_DISCARDED,
-                                                     .errors = STREAM_CAPTURED,
-                                                     .captured = &build->diagnostics});
-
-    if (status < 0 && program_is_missing_in_image(words[0], error)) {
-        return ERROR_PROCESS;
-    }
-    if (status < 0) {
-        return error_set(error, ERROR_PROCESS, "this rule needs %s: sudo apt install %s", words[0], package);
-    }
-    return status == 0 ? 0 : error_set(error, ERROR_PROCESS, "the rule does not compile");
-}
 
 static int build_c(struct build *build, struct error *error)
 {
@@ -54,61 +36,73 @@ static int build_c(struct build *build, struct error *error)
             "%.200s is a short program, and not a rule: test it with lab try PART --short --rule FILE",
             build->path);
     }
-    arguments_add(&build->start, LIST_OF(program));
+    arguments_add(&build->recipe.start, LIST_OF(program));
     build->task.diagnostics = &build->diagnostics;
     return try_program_build_piped(&build->task, build->path, program, error);
 }
 
-/* With a fixed seed for hashes, a set has the same order at each node and in each run. */
-static int build_python(struct build *build, struct error *error)
+static int run_compiler(const struct build *build, struct buffer *diagnostics)
 {
-    const char *runner = PATH_OF("%s/lab/rule/host/rule_main.py", build->task.top);
-
-    arguments_add(&build->start,
-                  LIST_OF("env", "PYTHONHASHSEED=0", "python3", "-B", runner, build->copy, build->home));
-    return run_tool(build, LIST_OF("python3", "--version"), "python3", error);
+    return subprocess_run(
+        &(struct subprocess){.arguments = build->recipe.compile.items,
+                             .environment = LIST_OF(RULE_ALARM_VARIABLE "=1"),
+                             .folder = build->folder,
+                             .output = STREAM_DISCARDED,
+                             .errors = diagnostics != NULL ? STREAM_CAPTURED : STREAM_DISCARDED,
+                             .captured = diagnostics});
 }
 
-/* A demo starts dozens of virtual machines, so the options favour a quick start and little memory. */
-static int build_java(struct build *build, struct error *error)
+/* An IDE compiles all files, so a class may be in a file of another name. The first attempt omits the other
+ * files, because they may be other rules. */
+static bool compiles_with_others(struct build *build)
 {
-    const char *runner = PATH_OF("%s/lab/rule/host/RuleMain.java", build->task.top);
-    const char *helper = PATH_OF("%s/examples/languages/Ordem.java", build->task.top);
+    arguments_add(&build->recipe.compile, build->recipe.others.items);
+    if (build->recipe.others.count == 0 || run_compiler(build, NULL) != 0) {
+        return false;
+    }
+    buffer_clear(&build->diagnostics);
+    return true;
+}
 
-    arguments_add(&build->start, LIST_OF("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-                                         "-XX:-UsePerfData", "-Xmx256m", "-cp", build->folder, "RuleMain",
-                                         basename(build->copy), build->folder));
-    return run_tool(build,
-                    LIST_OF("javac", "-J-XX:TieredStopAtLevel=1", "-XDstringConcat=inline",
-                            "-XDsuppressNotes", "-encoding", "UTF-8", "-sourcepath", build->home, "-d",
-                            build->folder, build->copy, helper, runner),
-                    "default-jdk-headless", error);
+static int build_by_recipe(struct build *build, struct error *error)
+{
+    if (rule_recipe_prepare(&build->recipe, build->task.top, build->source, build->folder, error) != 0) {
+        return ERROR_FILE;
+    }
+    const char *tool = build->recipe.compile.items[0];
+    int status = run_compiler(build, &build->diagnostics);
+    if (status < 0 && program_is_missing_in_image(tool, error)) {
+        return ERROR_PROCESS;
+    }
+    if (status < 0) {
+        return error_set(error, ERROR_PROCESS, "this rule needs %s: sudo apt install %s", tool,
+                         build->recipe.package);
+    }
+    if (status != 0 && !compiles_with_others(build)) {
+        return error_set(error, ERROR_PROCESS, "the rule does not compile");
+    }
+    return 0;
 }
 
 /* ---- the folder ---- */
 
 static int open_folder(struct build *build, const char *folder, struct error *error)
 {
-    if (realpath(build->path, build->home) == NULL) {
+    if (realpath(build->path, build->source) == NULL) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", build->path);
     }
-    strrchr(build->home, '/')[1] = '\0';
     if (directory_make(folder, "--out", error) != 0) {
         return ERROR_FILE;
     }
     if (realpath(folder, build->folder) == NULL) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be written", folder);
     }
-    if (strstr(build->home, PATH_OF("%s/", build->folder)) == build->home) {
+    if (strstr(build->source, PATH_OF("%s/", build->folder)) == build->source) {
         return error_set(error, ERROR_CONFIG,
                          "the lab replaces the folder of %.200s: move the file elsewhere", build->path);
     }
     if (directory_remove(folder, error) != 0 || directory_make(folder, "--out", error) != 0) {
         return ERROR_FILE;
-    }
-    path_format(build->copy, "%s/%s", build->folder, basename(build->path));
-    if (!rule_copy_as_utf8(build->path, folder)) {
-        return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", build->path);
     }
     return 0;
 }
@@ -124,9 +118,9 @@ static int write_script(const struct build *build, const char *path, struct erro
     }
     buffer_add_format(&script, "export %s=%d\n", RULE_ALARM_VARIABLE, (int)MAX(patience_ms / 1000 - 1, 1));
     buffer_add_string(&script, "exec");
-    for (size_t i = 0; i < build->start.count; i++) {
+    for (size_t i = 0; i < build->recipe.start.count; i++) {
         buffer_add_char(&script, ' ');
-        argument_quote(build->start.items[i], &script);
+        argument_quote(build->recipe.start.items[i], &script);
     }
     buffer_add_char(&script, '\n');
     int number = file_replace(path, buffer_text(&script), 0666);
@@ -142,9 +136,8 @@ static int compile(struct build *build, struct error *error)
     case RULE_IN_C:
         return build_c(build, error);
     case RULE_IN_PYTHON:
-        return build_python(build, error);
     case RULE_IN_JAVA:
-        return build_java(build, error);
+        return build_by_recipe(build, error);
     default:
         return error_set(error, ERROR_CONFIG,
                          "a rule's file must end in .c, .py or .java; use --program for another language");
@@ -159,7 +152,7 @@ int rule_file_build(const char *path, const char *part, const char *folder, char
     const char *script = PATH_OF("%s/start", folder);
     bool is_built = task_find(&build.task, part, error) == 0 && open_folder(&build, folder, error) == 0 &&
                     compile(&build, error) == 0 && write_script(&build, script, error) == 0;
-    struct text mistake = rule_source_find_line(buffer_text(&build.diagnostics), "erro"); /* or "error" */
+    struct text mistake = rule_source_find_error(buffer_text(&build.diagnostics));
 
     fputs(buffer_string(&build.diagnostics), stderr);
     if (!is_built && mistake.length > 0) {
@@ -169,6 +162,6 @@ int rule_file_build(const char *path, const char *part, const char *folder, char
     path_format(command, "exec sh %s", buffer_string(&quoted));
     buffer_free(&quoted);
     buffer_free(&build.diagnostics);
-    arguments_free(&build.start);
+    rule_recipe_free(&build.recipe);
     return is_built ? 0 : (int)error->code;
 }

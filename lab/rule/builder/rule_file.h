@@ -1,5 +1,5 @@
 /* Turns a rule in one file of C, Python or Java into a program that answers events (lab/rule/rule_program.h).
- * If the rule fails or hangs, that program prints a line that begins with FILE:LINE. */
+ * If the rule fails or hangs, that program reports its line (lab/rule/rule_failure.h). */
 #ifndef ORDEM_RULE_FILE_H
 #define ORDEM_RULE_FILE_H
 

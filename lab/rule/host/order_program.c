@@ -4,13 +4,15 @@
 
 #include "common/json/json.h"
 #include "lab/plan/abilities.h"
+#include "lab/rule/rule_answer.h"
+#include "lab/rule/rule_message.h"
 #include "lab/rule/rule_program.h"
 
-#include <stdlib.h>
-
 static struct buffer fields; /* of the next event, as JSON members */
-static struct order *mirror; /* the node's copy of the rule's state */
-static bool installed;       /* the rule's answer to "install" */
+static struct rule_host host;
+static struct actions postponed; /* of "init", which comes before the node can send */
+static struct order *mirror;     /* the node's copy of the rule's state */
+static bool installed;           /* the rule's answer to "install" */
 
 static void set_state(struct text name, int64_t value)
 {
@@ -48,16 +50,14 @@ static bool ask(struct order *order, const char *name, struct actions *out)
     mirror = order;
     installed = false;
     struct text answer = rule_program_ask(order->options.node_id, buffer_text(&event));
-    rule_answer_take(buffer_text(&event), answer, out != NULL ? out : &ignored, set_state);
-    actions_free(&ignored);
-    for (size_t i = 0; out != NULL && i < out->count; i++) {
-        struct error error;
-        if (out->items[i].type == ACTION_SEND &&
-            message_check_receiver(out->items[i].message, order->options.members, order->options.member_count,
-                                   &error) != 0) {
-            rule_give_up(buffer_text(&event), answer, error.words, EXIT_FAILURE);
+    if (out != NULL && out != &postponed) {
+        for (size_t i = 0; i < postponed.count; i++) {
+            actions_add(out, postponed.items[i].type, postponed.items[i].message);
         }
+        actions_clear(&postponed);
     }
+    rule_answer_take(&host, buffer_text(&event), answer, out != NULL ? out : &ignored);
+    actions_free(&ignored);
     return installed;
 }
 
@@ -67,25 +67,36 @@ void order_init(struct order *order, const struct order_options *options)
 #if PART_HAS(NUMBERS)
     order->next_seq = 1;
 #endif
+    host = (struct rule_host){.node_id = options->node_id,
+                              .members = options->members,
+                              .member_count = options->member_count,
+                              .message_max = PART_HAS(DATAGRAMS) ? MESSAGE_DATAGRAM_MAX : MESSAGE_STREAM_MAX,
+                              .sends_only_commands = PART_HAS(NUMBERS),
+                              .set_state = set_state};
     json_add_string(&fields, ",\"node_id\":", options->node_id);
     buffer_add_string(&fields, ",\"members\":[");
     for (size_t i = 0; i < options->member_count; i++) {
         json_add_string(&fields, i > 0 ? "," : "", options->members[i]);
     }
     buffer_add_char(&fields, ']');
-    ask(order, "init", NULL);
+    ask(order, "init", PART_HAS(NUMBERS) ? NULL : &postponed);
 }
 
 void order_submit(struct order *order, struct message *command, struct actions *out)
 {
+    if (!PART_HAS(NUMBERS)) {
+        rule_host_expect(&host, command);
+    }
     rule_add_message(&fields, command);
     ask(order, "submit", out);
 }
 
 void order_receive(struct order *order, struct message *message, struct actions *out)
 {
-    rule_add_message(&fields, message);
-    ask(order, "receive", out);
+    if (!rule_message_is_empty(message)) {
+        rule_add_message(&fields, message);
+        ask(order, "receive", out);
+    }
 }
 
 void order_tick(struct order *order, uint64_t now_ms, struct actions *out)
@@ -97,6 +108,8 @@ void order_tick(struct order *order, uint64_t now_ms, struct actions *out)
 void order_free(struct order *order)
 {
     (void)order;
+    rule_host_free(&host);
+    actions_free(&postponed);
 }
 
 #if PART_HAS(NUMBERS)

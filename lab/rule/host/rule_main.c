@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/json/json_scan.h"
 #include "lab/plan/abilities.h"
+#include "lab/rule/rule_answer.h"
 #include "lab/rule/rule_program.h"
 #include "lab/sim/harness/checks.h"
 

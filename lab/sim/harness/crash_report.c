@@ -2,6 +2,7 @@
 
 #include "common/base/text.h"
 #include "common/base/words.h"
+#include "lab/rule/rule_failure.h"
 
 #include <errno.h>
 #include <execinfo.h>
@@ -61,6 +62,18 @@ static FILE *start_addr2line(void *const *frames, int count, pid_t *child)
     return fdopen(ends[0], "r");
 }
 
+/* As rule_failure_record, which would use the heap. */
+static void record_line(const char *file, long line)
+{
+    const char *path = secure_getenv(RULE_FAILURE_VARIABLE);
+    int events = path != NULL ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666) : -1;
+
+    if (events >= 0) {
+        dprintf(events, "{\"at\":\"%s:%ld\"}\n", file, line);
+        close(events);
+    }
+}
+
 /* Prints the first frames that are in the rule's file. addr2line writes two lines for each frame: the
  * function, and FILE:LINE. */
 static void print_frames(FILE *lines)
@@ -73,7 +86,9 @@ static void print_frames(FILE *lines)
     while (shown < crash_report_frames && fscanf(lines, " %255[^\n] %255[^\n]", function, place) == 2) {
         char *colon = strrchr(place, ':');
         if (colon == place + strlen(file) && strncmp(place, file, strlen(file)) == 0) {
-            fprintf(stderr, "%s:%ld: %s()\n", file, strtol(colon + 1, NULL, 10), function);
+            long line = strtol(colon + 1, NULL, 10);
+            fprintf(stderr, "%s:%ld: %s()\n", file, line, function);
+            record_line(file, line);
             shown++;
         }
     }

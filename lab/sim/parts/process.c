@@ -3,11 +3,14 @@
  * In the simulated program, the linker redirects each call of NAME to __wrap_NAME. The simulation itself uses
  * the real library. */
 #include "common/base/words.h"
+#include "common/json/json_scan.h"
 #include "common/loop/runtime.h"
+#include "common/stamp.h"
 #include "common/system/clock.h"
 #include "lab/rule/rule_program.h"
 #include "lab/sim/parts/simulation.h"
 
+#include <inttypes.h>
 #include <setjmp.h>
 #include <stdlib.h>
 #include <ucontext.h>
@@ -17,6 +20,7 @@
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
 #define STACK_SIZE (8 * 1024 * 1024)
+#define LONG_LINE  1024             /* bytes of a log line; usual ones have 300 */
 #define START_US   1767225600000000 /* 2026-01-01T00:00:00Z */
 
 struct simulation sim;
@@ -92,10 +96,35 @@ struct text __wrap_rule_program_ask(struct text node, struct text event)
 
 /* ---- the log ---- */
 
+/* A few long stamps would fill the log, and the run would count as endless. A hash takes their place. */
+static struct text shorten_stamp(struct text line, char room[LONG_LINE])
+{
+    static const char field[] = "\"stamp\":";
+    const char *found = memmem(line.bytes, line.length, field, strlen(field));
+    struct text stamp;
+
+    if (found == NULL) {
+        return line;
+    }
+    int before = (int)(found - line.bytes) + (int)strlen(field);
+    struct json_scan scan = json_scan_of((struct text){line.bytes + before, line.length - (size_t)before});
+    if (!json_scan_skip(&scan, &stamp)) {
+        return line;
+    }
+    int length =
+        snprintf(room, LONG_LINE, "%.*s\"" STAMP_WITH_FIELDS "%zu bytes, hash %" PRIx64 "\"%.*s", before,
+                 line.bytes, stamp.length, random_hash(stamp), (int)(scan.end - scan.at), scan.at);
+    return length < LONG_LINE ? text_of(room) : line;
+}
+
 static void add_line(struct text line)
 {
+    static char room[LONG_LINE];
     struct try_trial *trial = sim.trial;
 
+    if (line.length > LONG_LINE) {
+        line = shorten_stamp(line, room);
+    }
     if (trial->result.log_length + line.length >= TRY_LOG_MAX) {
         trial->result.endless = true;
         return;

@@ -221,6 +221,7 @@ static int build_for_file(const struct task *task, const char *file, const char 
         return error->code;
     }
     setenv(RULE_PROGRAM_VARIABLE, command, 1);
+    setenv(RULE_SIMULATED_VARIABLE, "yes", 1);
     return task_compile_for_program(task, program, error);
 }
 

@@ -1,6 +1,7 @@
 #include "lab/sim/try/try_search.h"
 
 #include "common/base/random.h"
+#include "common/stamp.h"
 #include "lab/sim/harness/checks.h"
 #include "lab/sim/try/lookahead.h"
 #include "lab/sim/try/try_saved.h"
@@ -15,6 +16,25 @@
 
 /* ---- counting runs ---- */
 
+/* A rule may put a clock or a random id into its own fields. That matters only if it then acts differently.
+ */
+static uint64_t hash_steps(struct text log)
+{
+    static const char field[] = "\"stamp\":";
+    uint64_t hash = 0;
+
+    while (log.length > 0) {
+        struct text line = text_take(&log, '\n');
+        const char *stamp = memmem(line.bytes, line.length, field, strlen(field));
+        size_t before = stamp != NULL ? (size_t)(stamp - line.bytes) + strlen(field) : line.length;
+        if (stamp_has_fields((struct text){line.bytes + before, line.length - before})) {
+            line.length = before;
+        }
+        hash = random_mix(hash, random_hash(line));
+    }
+    return hash;
+}
+
 /* With `twice`, this function also checks that a replay of the run writes the same log. */
 static struct run_summary summarize(struct search *search, const struct try_run *settings,
                                     struct try_path *path, bool twice)
@@ -23,10 +43,10 @@ static struct run_summary summarize(struct search *search, const struct try_run 
     struct run_summary summary = trial_simulate(search, settings, NULL, path);
 
     if (twice) {
-        uint64_t hash = random_hash(search_last_log(search));
+        uint64_t hash = hash_steps(search_last_log(search));
         repeated = search->shared->trial.run;
         trial_simulate(search, &repeated, &repeated, NULL);
-        summary.replay_differs = random_hash(search_last_log(search)) != hash;
+        summary.replay_differs = hash_steps(search_last_log(search)) != hash;
     }
     return summary;
 }

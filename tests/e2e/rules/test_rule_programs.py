@@ -19,9 +19,10 @@ LANGUAGES = os.path.join(ROOT, "examples/languages")
 
 
 def try_program(part, command):
-    """Returns the exit status and the guarantees, or the whole output if it is not JSON."""
-    status, out, err = lab("try", part, "--program", command, "--json")
-    return status, json.loads(out)["guarantees"] if out.startswith("{") else out + err
+    """Returns the exit status and the guarantees, or the text that explains a failure."""
+    status, out, _ = lab("try", part, "--program", command, "--json")
+    answer = json.loads(out)
+    return status, answer.get("guarantees") or answer["details"]
 
 
 # The rule of Parte 2, with a place for the body of `receive`.
