@@ -198,6 +198,7 @@ static bool read_experiment(struct side *side)
     if (side->run.experiment == EXPERIMENT_PARTITION) {
         return read_partition(side, &finished);
     }
+    side->run.showed_own_rule = finished.showed_own_rule;
     if (!finished.was_staged) {
         add_obstacle(side, _("the lab timed out waiting for a write to be sent to each replica"));
         return false;

@@ -27,15 +27,15 @@ static const struct story *story_of(const struct sides *sides, enum side_stage s
     return &stories[stage == SIDE_RACE ? EXPERIMENT_RACE : sides->experiment];
 }
 
-/* True if a user has replaced or edited the rule of Parte 1 or Parte 2. The part's words do not fit it. */
-static bool has_own_rule(const struct side *side)
+/* The words that explain a part do not fit another rule, or another result. */
+static bool fits_story(const struct side *side)
 {
-    return run_has_own_rule(&side->run) || (!side->plan->agrees && side_is_unexpected(side));
+    return !run_has_own_rule(&side->run) && !side_is_unexpected(side);
 }
 
 static bool shows_own_rule(const struct sides *sides)
 {
-    return has_own_rule(&sides->items[0]) || has_own_rule(&sides->items[sides->count - 1]);
+    return run_has_own_rule(&sides->items[0].run) || run_has_own_rule(&sides->items[sides->count - 1].run);
 }
 
 static bool shows_paxos(const struct sides *sides)
@@ -148,7 +148,7 @@ static void add_title(struct column *column, const struct side *side)
 
     if (side->run.is_short) {
         title = run_program_title(&side->run);
-    } else if (has_own_rule(side)) {
+    } else if (run_has_own_rule(&side->run)) {
         title = _("your rule");
     }
     column_add(column, STYLE_STRONG, text_of(STRING_OF("%s: %s", name_of(name, side), title)));
@@ -158,7 +158,7 @@ static void add_cause(struct column *column, const struct side *side)
 {
     struct buffer lines = {0};
 
-    if (!has_own_rule(side)) {
+    if (fits_story(side)) {
         story_add_cause(&lines, side->plan, &side->report.history, EXPERIMENT_RACE_KEY, LAST_NODE, '\n');
     }
     for (struct text rest = buffer_text(&lines); rest.length > 0;) {
@@ -214,7 +214,7 @@ static void add_finding_of_third_write(struct column *column, const struct side 
 {
     struct story story = stories[side->run.experiment];
 
-    if (has_own_rule(side) && side->run.experiment == EXPERIMENT_LOSS) {
+    if (!fits_story(side) && side->run.experiment == EXPERIMENT_LOSS) {
         story.success = N_("%s gets the write");
     }
     add_finding(column, side, &story, side->findings[SIDE_THIRD_WRITE]);

@@ -31,7 +31,12 @@ static void observe_rule(struct race *race, const struct json_object *line)
 
     race->is_indirect |= keeps_command || json_object_text(line, "receiver_id").length > 0;
     race->uses_timer |= is_trigger && text_is(json_object_text(line, "reason"), "timer");
-    race->uses_stamps |= json_object_text(line, "stamp").length > 0;
+
+    /* The original rules of parts 1 and 2 do none of this. */
+    bool is_stamped = json_object_text(line, "stamp").length > 0;
+    bool is_forwarded = json_object_text(line, "forwarder_id").length > 0;
+    bool is_held = text_is(json_object_text(line, "event"), "hold");
+    race->has_own_rule |= race->is_indirect || race->uses_timer || is_stamped || is_forwarded || is_held;
 }
 
 void race_read_log_line(struct race *race, const struct json_object *line)

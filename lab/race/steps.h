@@ -45,7 +45,7 @@ struct race {
     struct tally tally;
     const char *leader; /* the replica that sends all writes, and so receives none; or NULL */
     unsigned copies;    /* of a write that a replica receives: a learner gets one from each acceptor */
-    bool has_own_rule;  /* the nodes may run any algorithm */
+    bool has_own_rule;  /* the nodes may run any algorithm; their logs can also show that */
     uint64_t step_ms;   /* the usual limit of a step */
     uint64_t now_ms;
     bool is_stalled; /* a member is stopped, or waits for a disk */
@@ -59,7 +59,7 @@ struct race {
     /* What the logs have shown of the rule, in parts 1 and 2. */
 
     bool is_indirect; /* it does not broadcast each write at once */
-    bool uses_stamps, uses_timer;
+    bool uses_timer;
 
     /* For the scripts. */
 

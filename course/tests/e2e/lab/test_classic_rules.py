@@ -4,13 +4,11 @@
 Some of their rules solve exercises, so they live in the course, which a copy for students omits.
 """
 
-import collections
 import json
 import re
 import sys
 from pathlib import Path
 
-from logs import read_log
 from ordem import ROOT, lab, scratch_folder
 from rabbitmq import shared_broker
 from tap import main
@@ -43,39 +41,9 @@ def as_on_page(row):
     return [*marks, ", ".join(messages), ", ".join(delays)]
 
 
-def check_that_only_lost_copies_prevent_delivery(run):
-    """A node may lack a command only if it lost a copy from the sender, and from each node that has it."""
-    logs = {path.stem: read_log(path) for path in Path(run).glob("node*.jsonl")}
-    holders = collections.defaultdict(set)
-    for node, events in logs.items():
-        for event in events:
-            if event["event"] in ("send", "deliver"):
-                holders[event["message_uuid"]].add(node)
-    assert holders, run
-
-    for node, events in logs.items():
-        delivered = {event["message_uuid"] for event in events if event["event"] == "deliver"}
-        lost_from = collections.defaultdict(set)
-        for event in events:
-            if event.get("fault") == "loss":
-                lost_from[event["message_uuid"]].add(event.get("forwarder_id", event["sender_id"]))
-        for command in holders.keys() - delivered:
-            assert lost_from[command] == holders[command], (run, node, command)
-
-
 def check_row(rule, expected):
-    with scratch_folder() as folder:
-        options = "--quick", "--nodes", "3,5,7", "--json", "--out", folder
-        out = lab("demo", rule, "parte1", *options, AMQP_URL=shared_broker().url)[1]
-        row = json.loads(out)["rows"][0]
-        for measured, cell in zip(as_on_page(row), expected, strict=True):
-            assert measured in cell.split(" or "), (rule, out)
-
-        if expected[0] == "✓ or ✗":
-            runs = [run for run in row["runs"] if Path(run).name.startswith(f"{row['part']}-seed")]
-            assert len(runs) == row["cells"]["delivery"]["runs"], out
-            for run in runs:
-                check_that_only_lost_copies_prevent_delivery(run)
+    out = lab_with_broker("demo", rule, "parte1", "--quick", "--nodes", "3,5,7", "--json")
+    assert as_on_page(json.loads(out)["rows"][0]) == expected, (rule, out)
 
 
 def long_each_algorithm_gets_its_row_of_the_page():
@@ -88,6 +56,13 @@ def test_the_race_alone_breaks_weaker_orders():
     for rule, broken in ("causal.py", "convergence"), ("last_writer_wins.py", "causal order"):
         out = lab_with_broker("run", "parte2", "--race", "--ops", "1", "--rule", f"{RULES}/{rule}")
         assert "✗ total order" in out and f"✗ {broken}" in out, out
+
+
+def test_only_a_rule_that_repeats_a_write_survives_the_loss_of_all_its_copies():
+    options = "--race", "--loss", "0.000001", "--ops", "1", "--json"
+    for rule, outcome in ("relay.py", "violated"), ("nack.py", "holds"):
+        out = lab_with_broker("run", "parte1", *options, "--rule", f"{RULES}/{rule}")
+        assert json.loads(out)["verdicts"]["delivery"]["outcome"] == outcome, out
 
 
 def sides_with(rule, *parts):
