@@ -53,10 +53,12 @@ bool rule_failure_read(const char *path, struct error *error)
     if (place[0] == '\0' && problem[0] == '\0') {
         return false;
     }
-    if (place[0] != '\0' && problem[0] != '\0') {
-        error_set(error, ERROR_PROCESS, "%s: %s", place, problem);
+    if (problem[0] == '\0') {
+        error_set(error, ERROR_PROCESS, "%s: the rule crashes here, or does not return", place);
+    } else if (place[0] == '\0') {
+        error_set(error, ERROR_PROCESS, "%s", problem);
     } else {
-        error_set(error, ERROR_PROCESS, "%s", place[0] != '\0' ? place : problem);
+        error_set(error, ERROR_PROCESS, "%s: %s", place, problem);
     }
     return true;
 }

@@ -57,17 +57,20 @@ FIELDS = {
 OTHERS = [{"type": "ACK"}, ["ACK", 3], "ACK", {}, {"command_type": "ACK"}, {"command_type": "RULE", "key": 5}]
 """
 SENDS_ALL_KINDS = """
+    others = []
+
     def submit(self, command):
-        yield ordem.send(dict(command, **FIELDS))
         yield from map(ordem.send, OTHERS)
+        yield ordem.send(dict(command, **FIELDS))
 
     def receive(self, message):
-        if message not in OTHERS:
-            assert {name: message[name] for name in FIELDS} == FIELDS, message
-            assert list(message["vector"]) == ["z", "a"] and message["by_number"]["0"] == 1
-            self.command = message
-        elif message == OTHERS[-1] and self.__dict__.get("command"):
-            yield ordem.deliver(self.__dict__.pop("command"))
+        if message in OTHERS:
+            self.others.append(message)
+            return
+        assert all(each in self.others for each in OTHERS), self.others
+        assert {name: message[name] for name in FIELDS} == FIELDS, message
+        assert list(message["vector"]) == ["z", "a"] and message["by_number"]["0"] == 1
+        yield ordem.deliver(message)
 """
 
 
@@ -253,7 +256,9 @@ def test_a_run_keeps_what_the_rule_prints_and_its_fields():
     with scratch_folder() as folder:
         rule = write_files(folder, {"a.py": source})
         status, out, err = lab("run", "parte1", "--rule", rule, "--ops", "3", "--out", f"{folder}/out")
-        assert status == 0 and "hello from the top" in Path(folder, "out/node2.screen.txt").read_text(), out + err
+        assert status == 0 and "hello from the top" in Path(folder, "out/node2.screen.txt").read_text(), (
+            out + err
+        )
         stamps = {event.get("stamp") for event in read_log(f"{folder}/out/node2.jsonl")}
         assert stamps == {None, 'with: {"hop":1}'}, stamps
 
@@ -302,13 +307,15 @@ def test_json_is_one_object_after_any_failure():
 def long_json_is_one_object_for_rules_in_c():
     first_node = Path(ROOT, "examples/languages/first_node.c").read_text()
     crash = "*(volatile int *)order->own = 1;"
-    expect_refusal("a.c", first_node.replace("last_number++;", crash), crash, "")
+    expect_refusal("a.c", first_node.replace("last_number++;", crash), crash, "crashes here")
     status, answer = try_files({"a.c": first_node.replace("last_number++;", "absent++;")})
     assert status == 2 and answer["error"], answer
 
     acceptor = Path(ROOT, "paxos/rules/acceptor.c").read_text().replace("\n{\n", "\n{\n__builtin_trap();\n")
     with scratch_folder() as folder:
-        status, out, _ = lab("try", "paxos", "--rule", write_files(folder, {"acceptor.c": acceptor}), "--json")
+        status, out, _ = lab(
+            "try", "paxos", "--rule", write_files(folder, {"acceptor.c": acceptor}), "--json"
+        )
     assert status == 2 and json.loads(out)["error"] and json.loads(out)["details"], out
 
 
