@@ -243,7 +243,8 @@ public class Ordem {
 
         /** The member "at" lets the node name the line if it refuses the action. */
         public static String writeAction(String name, Map<?, ?> message, Object to) {
-            StackWalker.StackFrame caller = StackWalker.getInstance().walk(frames -> frames.skip(3).findFirst()).get();
+            StackWalker.StackFrame caller = // the frames before it are this method, act and the action
+                    StackWalker.getInstance().walk(frames -> frames.skip(3).findFirst()).get();
             StringJoiner fields = new StringJoiner(",", "{", "}");
             for (Map.Entry<?, ?> field : message.entrySet()) {
                 String key = String.valueOf(field.getKey());
@@ -272,11 +273,15 @@ public class Ordem {
             }
             if (value instanceof Map) {
                 StringJoiner members = new StringJoiner(",", "{", "}");
-                ((Map<?, ?>) value).forEach(
-                        (key, item) -> members.add(quote(String.valueOf(key)) + ":" + write(item, keepsTypes)));
+                ((Map<?, ?>) value).forEach((key, item) ->
+                        members.add(quote(String.valueOf(key)) + ":" + write(item, keepsTypes)));
                 return members.toString();
             }
             return writeArray(value);
+        }
+
+        private static boolean hasOnlyStrings(Set<?> keys) {
+            return keys.stream().allMatch(String.class::isInstance);
         }
 
         /** Returns null if plain JSON keeps the value's type. */
@@ -295,7 +300,7 @@ public class Ordem {
             if (value instanceof Set) {
                 return write(Map.of("(Set)", new ArrayList<>((Set<?>) value)), true);
             }
-            if (value instanceof Map && !((Map<?, ?>) value).keySet().stream().allMatch(String.class::isInstance)) {
+            if (value instanceof Map && !hasOnlyStrings(((Map<?, ?>) value).keySet())) {
                 List<Object> pairs = new ArrayList<>();
                 ((Map<?, ?>) value).forEach((key, item) -> pairs.add(Arrays.asList(key, item)));
                 return write(Map.of("(Map)", pairs), true);

@@ -161,7 +161,7 @@ def _answer(rule: Any, name: str, event: dict[str, Any]) -> Iterator[str]:
     if not callable(handler):  # a variable of the rule has the event's name
         method = getattr(type(rule), name, None)
         handler = functools.partial(method, rule) if callable(method) else None
-    if handler is not None and not (name == "tick" and _has_own_tick(type(rule))):
+    if handler is not None and not (name == "tick" and _has_own_tick(rule.__class__)):
         yield from _write_actions(handler(*event.values()))
 
     state = {field: value for field in _STATE if isinstance(value := getattr(rule, field, None), int)}

@@ -41,6 +41,7 @@ static int build_c(struct build *build, struct error *error)
     return try_program_build_piped(&build->task, build->path, program, error);
 }
 
+/* With an alarm, Python's host also refuses a forgotten `yield`. */
 static int run_compiler(const struct build *build, struct buffer *diagnostics)
 {
     return subprocess_run(
@@ -157,6 +158,9 @@ int rule_file_build(const char *path, const char *part, const char *folder, char
     fputs(buffer_string(&build.diagnostics), stderr);
     if (!is_built && mistake.length > 0) {
         error_set(error, ERROR_PROCESS, "%.*s", text_precision(mistake, 250), mistake.bytes);
+    }
+    if (!is_built && text_contains(mistake, text_of(" in Rule"))) { /* javac names the overridden class */
+        error_because(error, "an event's method must be public and as in Ordem.Rule; rename any other");
     }
     argument_quote(script, &quoted);
     path_format(command, "exec sh %s", buffer_string(&quoted));

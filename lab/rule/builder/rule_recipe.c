@@ -148,7 +148,9 @@ static void copy_neighbour(struct project *project, const char *path)
     }
     read_package(source, package);
     if (strcmp(basename(path), "Ordem.java") == 0) { /* an IDE needs it, but it may be of an old version */
-        memcpy(project->library_package, package, sizeof package);
+        if (package[0] != '\0') {
+            memcpy(project->library_package, package, sizeof package);
+        }
     } else if (copy(project->build, path, "", place_of(package, path, place)) == 0) {
         arguments_add(&project->build->recipe->others, LIST_OF(place));
         copy_named_packages(project, source);

@@ -48,7 +48,8 @@ public class RuleMain {
         String place = Arrays.stream(calls).filter(RuleMain::isOwn).findFirst()
                 .map(call -> call.getFileName() + ":" + call.getLineNumber()).orElse(file + ":1");
         System.err.println(place + ": " + problem);
-        try (Writer events = new FileWriter(setting("ORDEM_RULE_FAILURE", "/dev/null"), StandardCharsets.UTF_8, true)) {
+        String path = setting("ORDEM_RULE_FAILURE", "/dev/null");
+        try (Writer events = new FileWriter(path, StandardCharsets.UTF_8, true)) {
             events.write("{\"at\":" + quote(place) + ",\"problem\":" + quote(problem) + "}\n");
         } catch (IOException unwritable) {
             System.err.println(unwritable);
@@ -104,7 +105,8 @@ public class RuleMain {
         private void refuseKeyboard() {
             StackTraceElement[] calls = new Throwable().getStackTrace();
             if (Arrays.stream(calls).noneMatch(call -> call.getClassName().matches(LIBRARY))) {
-                fail(calls, words("a rule has no keyboard: use submit", "uma regra não tem teclado: use submit"));
+                fail(calls, words("a rule has no keyboard: use submit",
+                        "uma regra não tem teclado: use submit"));
             }
         }
 
@@ -164,7 +166,8 @@ public class RuleMain {
         List<Class<?>> classes = new ArrayList<>();
         try (Stream<Path> paths = Files.walk(folder)) {
             for (Path path : paths.filter(Files::isRegularFile).sorted().collect(Collectors.toList())) {
-                String name = folder.relativize(path).toString().replaceAll("\\.class$", "").replace('/', '.');
+                String name = folder.relativize(path).toString().replace('/', '.');
+                name = name.replaceAll("\\.class$", "");
                 if (!name.startsWith(RuleMain.class.getName())) {
                     classFiles.put(name, Files.readAllBytes(path));
                 }
@@ -195,7 +198,8 @@ public class RuleMain {
     private static Class<?> findMain(List<Class<?>> classes) {
         Class<?> found = null;
         for (Class<?> type : classes) {
-            boolean isInFile = new String(classFiles.get(type.getName()), StandardCharsets.UTF_8).contains(file);
+            String content = new String(classFiles.get(type.getName()), StandardCharsets.UTF_8);
+            boolean isInFile = content.contains(file);
             boolean isNamesake = file.equals(type.getSimpleName() + ".java");
             for (Method method : type.getDeclaredMethods()) {
                 if (method.getName().equals("main") && (found == null || isInFile)) {
@@ -231,7 +235,8 @@ public class RuleMain {
         Class<?> mainClass = findMain(classes);
         Events events = new Events();
 
-        events.isReserved = classes.stream().anyMatch(RuleMain::extendsLibrary); // or else it answers by itself
+        // Without the library, a program answers the events itself.
+        events.isReserved = classes.stream().anyMatch(RuleMain::extendsLibrary);
         events.restarts = events.isReserved && classes.stream().anyMatch(RuleMain::hasStaticState);
         System.setIn(events);
         System.setErr(new PrintStream(new FileOutputStream(FileDescriptor.err), true, "UTF-8"));
@@ -246,7 +251,8 @@ public class RuleMain {
         while (restarts) {
             restarts = runLife(mainClass.getName(), events);
         }
-        if (mainClass == null) {
+        boolean hasThreads = Thread.activeCount() > 2; // besides this one and the watchdog
+        if (eventCount == 0 && !hasThreads) {
             fail(new StackTraceElement[0], words("the file needs a method main that calls Ordem.run",
                     "o arquivo precisa de um método main que chame Ordem.run"));
         }

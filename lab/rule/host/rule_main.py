@@ -19,7 +19,8 @@ import time
 from types import CodeType, ModuleType
 from typing import Any, NoReturn
 
-import ordem
+# The course has another module of this name, which the type checker would find.
+ordem: Any = importlib.import_module("ordem")
 
 EVENT_SECONDS = 2  # of CPU time; an event takes less than a millisecond
 ALARM_SECONDS = int(os.environ.get("ORDEM_RULE_ALARM", 0))
@@ -63,7 +64,7 @@ def find_remedy(error: BaseException, call: str) -> str:
     remedies = {
         "run": words(
             "give ordem.run a class whose __init__ has no arguments, and use init(self, node_id, members)",
-            "passe a ordem.run uma classe cujo __init__ não tem argumentos, e use init(self, node_id, members)",
+            "passe a ordem.run uma classe sem argumentos em __init__, e use init(self, node_id, members)",
         ),
         "_answer": words(
             "the node calls init(node_id, members), submit(command), receive(message) and tick(now_ms)",
@@ -118,21 +119,28 @@ def is_generator(node: ast.AST) -> bool:
     )
 
 
+def imported_actions(node: ast.AST) -> list[str]:
+    """Returns the names that an import gives to `send` and `deliver`."""
+    actions = "send", "deliver"
+    if isinstance(node, ast.Import):
+        modules = [each.asname or each.name for each in node.names if each.name == "ordem"]
+        return [f"{module}.{action}" for module in modules for action in actions]
+    if isinstance(node, ast.ImportFrom) and node.module == "ordem":
+        return [each.asname or name for each in node.names for name in actions if each.name in (name, "*")]
+    return []
+
+
 def refuse_lost_actions(tree: ast.Module, name: str) -> None:
     """A call that only makes actions has no effect as a statement. The rule would get a ✗ for a typo."""
     functions = [node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)]
-    generators = {each.name for each in functions} - {
-        each.name for each in functions if not is_generator(each)
-    }
+    defined = {each.name for each in functions}
+    generators = defined - {each.name for each in functions if not is_generator(each)}
     keywords = {prefix + each: "yield from" for each in generators for prefix in ("", "self.")}
-    keywords.update({"ordem.send": "yield", "ordem.deliver": "yield"})
     for node in ast.walk(tree):
-        if isinstance(node, ast.ImportFrom) and node.module == "ordem":
-            imported = (each for each in node.names if each.name in ("send", "deliver"))
-            keywords.update({each.asname or each.name: "yield" for each in imported})
+        keywords.update(dict.fromkeys(imported_actions(node), "yield"))
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
             callee = ast.unparse(node.value.func)
-            if callee in keywords:
+            if callee in keywords and (keywords[callee] != "yield" or callee not in defined):
                 problem = words("this call has no effect: write", "esta chamada não tem efeito: escreva")
                 fail(name, node.lineno, f"SyntaxError: {problem} {keywords[callee]} {callee}(…)")
 
@@ -143,7 +151,8 @@ def compile_file(path: str, name: str) -> CodeType:
     tree = ast.parse(read_source(path), name)
     if ALARM_SECONDS > 0:  # lab grade gives such a rule the points that it earns
         refuse_lost_actions(tree, name)
-    return compile(tree, name, "exec", dont_inherit=True)
+    code: CodeType = compile(tree, name, "exec", dont_inherit=True)
+    return code
 
 
 class OwnLoader(importlib.machinery.SourceFileLoader):
@@ -204,6 +213,7 @@ class SimulatedMachine:
     START_S = 1_767_225_600
 
     def __init__(self) -> None:
+        import queue  # it and `threading` keep the real clock for their time-outs
         import random
         import uuid
 
@@ -314,7 +324,7 @@ def main() -> None:
     sys.argv = [os.path.join(FOLDER, NAME)]
     sys.path.append(FOLDER)  # for importlib
     sys.meta_path.insert(0, OwnFinder)
-    builtins.__import__ = import_own_first  # type: ignore[assignment]
+    builtins.__import__ = import_own_first
     signal.signal(signal.SIGPROF, on_timer)
     signal.signal(signal.SIGALRM, on_timer)
     set_timers(EVENT_SECONDS, 3 * ALARM_SECONDS)  # the node waits longer for the first answer

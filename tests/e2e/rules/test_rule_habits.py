@@ -337,7 +337,7 @@ public class Main extends Ordem.Rule {
     public void init(String id, List<Object> all) {
         me = id;
         members = all;
-        if (!seen.isEmpty() || new Clock().time + new Pattern().size + new Hidden().size != 0) throw new Error();
+        if (seen.size() + new Clock().time + new Pattern().size + new Hidden().size != 0) throw new Error();
     }
 
     public void submit(Map<String, Object> command) {
@@ -371,7 +371,7 @@ def long_a_java_project_runs_as_the_ide_saved_it():
         "src/br/edu/tp/Ordem.java": "package br.edu.tp; class Ordem { an old version }",
         "src/br/edu/tp/Pattern.java": "package br.edu.tp; class Pattern { int size; }".encode("utf-16"),
         "src/br/edu/tp/Helpers.java": "package br.edu.tp; class Hidden { int size; }",
-        "src/br/edu/util/Clock.java": b"// rel\xf3gio\npackage br.edu.util;\npublic class Clock { public int time; }",
+        "src/br/edu/util/Clock.java": b"package br.edu.util; public class Clock { public int time; } //\xf3",
         "src/module-info.java": "module work { }",
     }
     expect_holds(files, "delivery,no_duplicates,fifo")
@@ -392,6 +392,7 @@ def long_java_that_cannot_work_gets_its_line_and_a_remedy():
         ("deliver(message);", 'int seq = (int) message.get("seq");', "intValue"),
         ("deliver(message);", 'send(Map.of("sender", this));', "cannot hold"),
         ("deliver(message);", "send(message, 7);", "not a member"),
+        ("public void receive", "int state() { return 1; } public void receive", "rename"),
         ("Ordem.run(A::new);", "new Scanner(System.in).nextInt();", "no keyboard"),
     ):
         expect_refusal("A.java", source.replace(old, new), new, words)

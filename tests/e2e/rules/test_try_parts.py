@@ -48,7 +48,8 @@ def try_rule(part, *changes, name="order.c"):
     copy_name = "my rule's.c" if name == "order.c" else name
     with changed_rule(f"{FOLDERS[part]}/{name}", *changes, name=copy_name) as path:
         status, out, err = lab("try", part, "--rule", path, "--json")
-    return status, json.loads(out)["guarantees"] if out.startswith("{") else out, err
+    answer = json.loads(out)
+    return status, answer.get("guarantees") or answer.get("details", ""), err
 
 
 def broken(guarantees):
