@@ -76,7 +76,7 @@ static void add_heading_of_third_write(struct buffer *out, const struct sides *s
     for (size_t i = 0; sides->experiment == EXPERIMENT_CRASH && i < sides->count; i++) {
         if ((sides->items[i].plan->abilities & HAS_SEQUENCER) != 0) {
             buffer_add_string(
-                out, _("Then the sequencer and the leader are killed for good. A client writes y = 3."));
+                out, _("Then the only sequencer and the leader die for good. A client writes y = 3."));
             return;
         }
     }
@@ -380,7 +380,20 @@ static void weigh_coordinators(struct balance *balance, const struct part_plan *
     } else if (!has_fixed_coordinator(first) && has_fixed_coordinator(second)) {
         buffer_add_string(begin_item(balance, false), second->first_takes_sets
                                                           ? _("the leader is a single point of failure")
-                                                          : _("the sequencer is a single point of failure"));
+                                                          : _("writes stop while no sequencer runs"));
+    }
+}
+
+/* Equal delays hide a cost: Paxos's second is a wait for a majority, and the other part's is its broker. */
+static void weigh_majority(struct balance *balance, const struct side *first, const struct side *second)
+{
+    if (first->sizes[0].cost.delays != second->sizes[0].cost.delays) {
+        return;
+    }
+    if (part_is_paxos(second->plan)) {
+        buffer_add_string(begin_item(balance, false), _("each write waits for a majority"));
+    } else if (part_is_paxos(first->plan)) {
+        buffer_add_string(begin_item(balance, true), _("no write waits for a majority"));
     }
 }
 
@@ -407,6 +420,9 @@ static void print_balance(const struct page *page, const struct sides *sides)
     name_of(name, &sides->items[1]);
     weigh_findings(&balance, sides);
     weigh_costs(&balance, &sides->items[0].sizes[0].cost, &sides->items[1].sizes[0].cost);
+    if (!shows_own_rule(sides)) {
+        weigh_majority(&balance, &sides->items[0], &sides->items[1]);
+    }
     /* The crash has shown it already, and the lab does not know the coordinator of a user's rule. */
     if (sides->experiment != EXPERIMENT_CRASH && !shows_own_rule(sides)) {
         weigh_coordinators(&balance, sides->items[0].plan, sides->items[1].plan);
@@ -510,6 +526,18 @@ static void add_fates(struct column *column, const struct side *side)
     }
 }
 
+static bool has_late_write(const struct sides *sides)
+{
+    for (size_t i = 0; i < sides->count; i++) {
+        const struct partition_result *result = &sides->items[i].partition;
+        const struct write_fate *write = &result->writes[PARTITION_OLD];
+        if (result->outcome == PARTITION_KEPT && write->has_waited && write->is_kept) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void print_partition(const struct page *page, const struct sides *sides)
 {
     page_print_sentence(
@@ -521,11 +549,16 @@ static void print_partition(const struct page *page, const struct sides *sides)
     fputc('\n', page->out);
     page_print_sentence(page, STYLE_PLAIN, _("Then the partition heals."));
     print_for_parts(page, sides, add_fates);
+    if (has_late_write(sides)) {
+        page_print_sentence(page, STYLE_PLAIN,
+                            _("The client that waited has retried, and the new leader has now stored A."));
+    }
 
     fputc('\n', page->out);
     page_print_sentence(page, STYLE_PLAIN,
                         _("A timeout cannot tell a dead leader from an isolated one. But only one side can "
-                          "have a majority. The cost of requiring it: the other side cannot write."));
+                          "have a majority. The cost of requiring it: the other side cannot write. No store "
+                          "can both stay consistent and answer on both sides (the CAP theorem)."));
     fputc('\n', page->out);
 }
 

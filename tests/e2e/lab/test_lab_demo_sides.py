@@ -72,7 +72,7 @@ def test_the_sequencer_makes_the_replicas_agree():
     assert DIFFER in first and AGREE in second and "(total order)" in screen, screen
     assert "1 to the broker + 3 from it" in first and "2 to the broker + 4 from it" in second, screen
     assert "Two publishers" in first and "One publisher" in second and "the lab swaps" in second, screen
-    pays = "pays: 6 messages instead of 4; 4 delays instead of 2; the sequencer is a single point of failure"
+    pays = "pays: 6 messages instead of 4; 4 delays instead of 2; writes stop while no sequencer runs"
     assert pays in " ".join(screen.split()), screen
     assert "make lessons PART=parte3\n" in screen and screen.endswith("lab demo parte3 parte4\n"), screen
 
@@ -96,7 +96,8 @@ def test_only_paxos_takes_a_write_after_the_leader_is_killed():
     screen = show("parte4", "paxos")
     first, second = halves(screen)
     assert AGREE + LACKS_THIRD + "no process takes over" in first and AGREE + TAKES_THIRD in second, screen
-    assert "(failover)" in screen and "15 messages instead of 3\n" in screen, screen
+    assert "(failover)" in screen, screen
+    assert "15 messages instead of 3; each write waits for a majority\n" in screen, screen
     assert "the lab swaps them" in screen and screen.endswith("lab demo parte5 paxos\n"), screen
 
 
@@ -113,6 +114,7 @@ def test_across_a_partition_the_chat_loses_a_write_and_paxos_does_not():
     chat, paxos = halves(screen)
     assert "A gets OK|B gets OK\nA is gone|B is everywhere\n✗ an acknowledged write" in chat, screen
     assert "A waits|B gets OK\nA is everywhere|B is everywhere\n✓ no acknowledged" in paxos, screen
+    assert "has retried" in screen and "CAP theorem" in " ".join(screen.split()), screen
     assert "QUORUM=majority " in screen.splitlines()[-1], screen
 
 

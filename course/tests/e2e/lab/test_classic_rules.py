@@ -73,7 +73,7 @@ def sides_with(rule, *parts):
 def test_a_rule_that_waits_for_a_token_gets_a_result_and_no_words_of_its_part():
     screen = sides_with("token_on_demand.py", "parte2", "parte3")
     assert screen.count("the replicas agree") == 2 and "Parte 2: your rule" in screen, screen
-    assert "single point of failure" not in screen, screen
+    assert "while no sequencer runs" not in " ".join(screen.split()), screen
 
 
 def test_one_lost_packet_spares_the_relayed_copies():
