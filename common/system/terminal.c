@@ -37,6 +37,8 @@ void terminal_defer_suspend(bool is_deferred)
 
 static struct termios saved_modes;
 
+static void catch_suspend(void);
+
 /* This is a plain signal handler, so that Ctrl-Z also stops a process whose event loop is stuck. */
 static void on_suspend(int number)
 {
@@ -45,18 +47,24 @@ static void on_suspend(int number)
     if (terminal_is_ours()) {
         (void)tcsetattr(STDIN_FILENO, TCSANOW, &saved_modes);
     }
-    raise(number);  /* has its default action again, and returns after `fg` or `bg` */
+    raise(number); /* has its default action again, and returns after `fg` or `bg` */
+    catch_suspend();
     raise(SIGCONT); /* in case the kernel has ignored the stop, as it does without a shell */
     errno = saved_errno;
 }
 
-void terminal_save_modes(void)
+static void catch_suspend(void)
 {
     const struct sigaction once = {.sa_handler = on_suspend,
                                    .sa_flags = (int)SA_RESETHAND | SA_NODEFER | SA_RESTART};
 
+    sigaction(SIGTSTP, &once, NULL);
+}
+
+void terminal_save_modes(void)
+{
     if (tcgetattr(STDIN_FILENO, &saved_modes) == 0 && program_may_handle(SIGTSTP)) {
-        sigaction(SIGTSTP, &once, NULL);
+        catch_suspend();
     }
 }
 

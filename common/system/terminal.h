@@ -11,7 +11,7 @@ bool terminal_is_ours(void);
 /* While deferred, Ctrl-Z waits. So an answer of terminal_is_ours stays true during a longer step. */
 void terminal_defer_suspend(bool is_deferred);
 
-/* Call before changing the modes of standard input. The next Ctrl-Z restores the present modes before it
+/* Call before changing the modes of standard input. From now on, Ctrl-Z restores the present modes before it
  * stops the process, because not every shell does. SIGCONT then tells the caller to change them again. */
 void terminal_save_modes(void);
 

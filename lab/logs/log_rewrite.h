@@ -32,6 +32,7 @@ void log_put_values(struct log_rewrite *log);
 /* Returns the width of the terminal that wrapped the lines, or 0 if they are not wrapped. */
 size_t log_find_width(struct text lines);
 
+/* Joins the lines of a log for which log_find_width has found a width. */
 void log_join_lines(struct log_rewrite *log);
 
 #endif

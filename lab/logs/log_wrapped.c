@@ -3,6 +3,7 @@
 #include "lab/logs/log_record.h"
 #include "lab/logs/log_rewrite.h"
 
+#include <assert.h>
 #include <sys/param.h>
 
 #define WIDTH_MIN   40 /* columns: no terminal is narrower */
@@ -92,6 +93,7 @@ void log_join_lines(struct log_rewrite *log)
     size_t last_width = 0;
     size_t began = 1;
 
+    assert(width > 0);
     for (size_t number = 1; read_line(log->in, &piece); number++) {
         struct text next = without_return(buffer_text(&piece));
         if (number > 1 && !continues_line(&reader, buffer_text(&line), last_width, next, width)) {

@@ -290,7 +290,7 @@ def test_a_server_joins_by_itself_if_its_other_chat_had_no_writes():
 
 
 def start_stranger(chat, *ports):
-    """Starts the first server of another SERVERS at this chat's broker, once the reference server knows the chat."""
+    """Starts the first server of another SERVERS once the reference server knows this chat."""
     with Socket(zmq.REQ, chat.reference.endpoint("REFERENCE_PORT")) as reference:
         wait_until(lambda: "chat_id" in reference.ask("list"), "the id of the chat")
     addresses = {

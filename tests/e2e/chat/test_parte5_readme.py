@@ -304,7 +304,7 @@ def with_question_marks(fields):
 
 def test_the_tables_of_messages_are_those_of_the_program():
     table = documented_fields()
-    note = fields_of("NOTE")  # the page lists the fields of all notes once
+    note = fields_of("REPLICATION")  # the page lists the fields of all notes once
     for service, (required, optional, answered, may_be_answered) in services().items():
         cells = table[service] + [set()]
         if service.startswith("replicate_"):

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Each program with a prompt, under each habit of a shell, on a real pseudo-terminal.
 
-The program works, or it ends with a message. Afterwards no process is left, and the terminal has its old modes."""
+The program works, or it ends with a message. It leaves no process, and restores the terminal's modes."""
 
 import contextlib
 import os
@@ -128,9 +128,9 @@ def grep(shell):
 def head(shell):
     """A short program notices the closed pipe at its next answer."""
     shell.start("{} | (head -1; exec <&-; echo closed)")
-    shell.read(b"\nclosed")
     if shell.tested.is_short:
-        shell.type(shell.tested.line + b"\r")
+        wait_until(lambda: shell.shows(b"\nclosed"), "the end of head")
+        shell.type(b":\r")  # harmless for the shell, if the greeting has already hit the closed pipe
     shell.read(b"because its output was closed")
     shell.leave(b"")
 
