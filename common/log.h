@@ -112,7 +112,8 @@ void log_json(struct log *log, const char *name, struct text json); /* a value t
 void log_sentence(struct log *log, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Keeps the event off the screen, because an earlier line has told a person the same. Files still get it, and
- * so does a screen with LOG_LEVEL=debug or LOG_FORMAT=json. Never mark an event that the judge reads. */
+ * so does a screen with LOG_LEVEL=debug or LOG_FORMAT=json. The judge reads screens too, so it must not need
+ * the event. */
 void log_mark_repeat(struct log *log);
 
 /* Ends the event. */

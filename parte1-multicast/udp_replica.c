@@ -21,7 +21,7 @@ static void log_drops(struct udp_replica *replica)
     if (drops > 0 && log_begin(&replica->log, LOG_WARNING, "discard")) {
         log_string(&replica->log, "reason", "receive_buffer_full");
         log_int(&replica->log, "count", drops);
-        log_string(&replica->log, "message", "datagrams arrived faster than this node could read them");
+        log_string(&replica->log, "message", N_("datagrams arrived faster than this node could read them"));
         log_end(&replica->log);
     }
 }

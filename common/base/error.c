@@ -11,21 +11,21 @@
 static const struct {
     const char *name, *text;
 } descriptions[ERROR_COUNT] = {
-    [-ERROR_NONE] = {"none", "no error"},
-    [-ERROR_NOT_UTF8] = {"not_utf8", "not valid UTF-8"},
-    [-ERROR_NOT_JSON] = {"not_json", "not a JSON object"},
-    [-ERROR_NOT_MESSAGEPACK] = {"not_messagepack", "not a map in MessagePack"},
-    [-ERROR_TOO_LONG] = {"too_long", "too long"},
-    [-ERROR_FIELD_MISSING] = {"field_missing", "a required field is missing"},
-    [-ERROR_FIELD_TYPE] = {"field_type", "a field has the wrong type"},
-    [-ERROR_FIELD_VALUE] = {"field_value", "a field has an invalid value"},
-    [-ERROR_COMMAND] = {"command", "not a command"},
-    [-ERROR_CONFIG] = {"config", "a setting is invalid"},
-    [-ERROR_NETWORK] = {"network", "a network operation failed"},
-    [-ERROR_BROKER] = {"broker", "the broker refused an operation"},
-    [-ERROR_FULL] = {"full", "a limit was reached"},
-    [-ERROR_FILE] = {"file", "a file could not be read or written"},
-    [-ERROR_PROCESS] = {"process", "a process could not be started, or failed"},
+    [-ERROR_NONE] = {"none", N_("no error")},
+    [-ERROR_NOT_UTF8] = {"not_utf8", N_("not valid UTF-8")},
+    [-ERROR_NOT_JSON] = {"not_json", N_("not a JSON object")},
+    [-ERROR_NOT_MESSAGEPACK] = {"not_messagepack", N_("not a map in MessagePack")},
+    [-ERROR_TOO_LONG] = {"too_long", N_("too long")},
+    [-ERROR_FIELD_MISSING] = {"field_missing", N_("a required field is missing")},
+    [-ERROR_FIELD_TYPE] = {"field_type", N_("a field has the wrong type")},
+    [-ERROR_FIELD_VALUE] = {"field_value", N_("a field has an invalid value")},
+    [-ERROR_COMMAND] = {"command", N_("not a command")},
+    [-ERROR_CONFIG] = {"config", N_("a setting is invalid")},
+    [-ERROR_NETWORK] = {"network", N_("a network operation failed")},
+    [-ERROR_BROKER] = {"broker", N_("the broker refused an operation")},
+    [-ERROR_FULL] = {"full", N_("a limit was reached")},
+    [-ERROR_FILE] = {"file", N_("a file could not be read or written")},
+    [-ERROR_PROCESS] = {"process", N_("a process could not be started, or failed")},
 };
 
 static void set_sentence(struct error *error, enum error_code code, const char *format, va_list arguments)

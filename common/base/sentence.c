@@ -2,53 +2,63 @@
 
 #include "common/base/words.h"
 
-#define HOLES_MAX 3
+/* Returns the rest of a pattern after its hole, such as %s or %.100s. */
+static const char *skip_hole(const char *hole)
+{
+    const char *type = hole + 1 + strspn(hole + 1, "0123456789.*-lzh");
 
-/* Returns true and fills `holes` if the text from `at` to `end` matches the pattern. Each hole is as short as
- * possible. */
-static bool match(const char *pattern, const char *at, const char *end, struct text *holes)
+    return *type != '\0' ? type + 1 : type;
+}
+
+/* Each hole ends where the pattern's next words first occur. The last words must end the sentence. */
+bool sentence_find_holes(const char *pattern, struct text sentence, struct text holes[SENTENCE_HOLES_MAX])
 {
     size_t length = strcspn(pattern, "%");
 
-    if ((size_t)(end - at) < length || memcmp(at, pattern, length) != 0) {
+    if (sentence.length == 0 || sentence.length < length || memcmp(sentence.bytes, pattern, length) != 0) {
         return false;
     }
-    at += length;
-    if (pattern[length] == '\0') {
-        return at == end;
-    }
-    for (*holes = (struct text){at, 0}; holes->length <= (size_t)(end - at); holes->length++) {
-        if (match(pattern + length + strlen("%s"), at + holes->length, end, holes + 1)) {
-            return true;
+    const char *at = sentence.bytes + length;
+    const char *end = sentence.bytes + sentence.length;
+    for (size_t i = 0; i < SENTENCE_HOLES_MAX && pattern[length] == '%'; i++) {
+        pattern = skip_hole(pattern + length);
+        length = strcspn(pattern, "%");
+        const char *from = pattern[length] == '\0' && (size_t)(end - at) >= length ? end - length : at;
+        const char *found = memmem(from, (size_t)(end - from), pattern, length);
+        if (found == NULL) {
+            return false;
         }
+        holes[i] = (struct text){at, (size_t)(found - at)};
+        at = found + length;
     }
-    return false;
-}
-
-/* Appends the pattern, with the texts of `holes` in place of its %s. */
-static void fill(const char *pattern, const struct text *holes, struct buffer *out)
-{
-    for (const char *hole = strstr(pattern, "%s"); hole != NULL; hole = strstr(pattern, "%s")) {
-        buffer_add(out, pattern, (size_t)(hole - pattern));
-        buffer_add_text(out, *holes++);
-        pattern = hole + strlen("%s");
-    }
-    buffer_add_string(out, pattern);
+    return pattern[length] == '\0' && at == end;
 }
 
 bool sentence_matches(const char *pattern, struct text sentence)
 {
-    struct text holes[HOLES_MAX];
+    struct text holes[SENTENCE_HOLES_MAX];
 
-    return sentence.length > 0 && match(pattern, sentence.bytes, sentence.bytes + sentence.length, holes);
+    return sentence_find_holes(pattern, sentence, holes);
+}
+
+void sentence_fill(const char *pattern, const struct text holes[SENTENCE_HOLES_MAX],
+                   void (*add_hole)(struct buffer *, struct text), struct buffer *out)
+{
+    for (size_t i = 0; i < SENTENCE_HOLES_MAX && strchr(pattern, '%') != NULL; i++) {
+        size_t length = strcspn(pattern, "%");
+        buffer_add(out, pattern, length);
+        add_hole(out, holes[i]);
+        pattern = skip_hole(pattern + length);
+    }
+    buffer_add_string(out, pattern);
 }
 
 void sentence_reword(const char *pattern, const char *wording, struct text sentence, struct buffer *out)
 {
-    struct text holes[HOLES_MAX] = {0};
+    struct text holes[SENTENCE_HOLES_MAX] = {0};
 
-    (void)match(pattern, sentence.bytes, sentence.bytes + sentence.length, holes);
-    fill(wording, holes, out);
+    (void)sentence_find_holes(pattern, sentence, holes);
+    sentence_fill(wording, holes, buffer_add_text, out);
 }
 
 void sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out)

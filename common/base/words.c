@@ -16,6 +16,7 @@
 #define CATALOGUE "/" LANGUAGE "/LC_MESSAGES/" DOMAIN ".mo"
 
 static bool is_portuguese; /* the catalogue is open */
+static char catalogue[PATH_MAX + sizeof "/../share/locale" + sizeof CATALOGUE];
 
 /* The catalogue is in `locale` beside a built program, or in `../share/locale` of an installed one. Programs
  * that `lab try` compiles use the lab's catalogue. */
@@ -31,7 +32,6 @@ static void bind_catalogue(void)
     const char *folder = dirname(program);
     for (size_t i = 0; !is_portuguese && i < COUNT_OF(places); i++) {
         char place[PATH_MAX + sizeof "/../share/locale"];
-        char catalogue[sizeof place + sizeof CATALOGUE];
         snprintf(place, sizeof place, "%s/%s", folder, places[i]);
         snprintf(catalogue, sizeof catalogue, "%s" CATALOGUE, place);
         bindtextdomain(DOMAIN, place);
@@ -62,6 +62,11 @@ bool words_use_portuguese(bool wanted)
 bool words_are_portuguese(void)
 {
     return is_portuguese;
+}
+
+const char *words_catalogue(void)
+{
+    return catalogue;
 }
 
 void words_open(void)

@@ -1,4 +1,4 @@
-/* Translation with gettext: English in the sources, Brazilian Portuguese in po/pt_BR.po. Log lines, wire
+/* Translation with gettext: English in the sources, Brazilian Portuguese in po/pt_BR.po. Log files, wire
  * formats and the names of fields and settings are never translated.
  *
  * Some functions, such as error_set, translate their arguments and need no mark; tools/words lists them.
@@ -29,6 +29,9 @@ bool words_use_portuguese(bool wanted);
 
 /* True if _() translates into Portuguese now. */
 bool words_are_portuguese(void);
+
+/* Returns the path of the catalogue, while words_are_portuguese. */
+const char *words_catalogue(void);
 
 /* This variable names another program, whose catalogue is then used. */
 #define WORDS_PROGRAM_VARIABLE "ORDEM_WORDS"

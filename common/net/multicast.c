@@ -1,6 +1,7 @@
 #include "common/net/multicast.h"
 
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
 
 #include <arpa/inet.h>
@@ -184,10 +185,11 @@ static void follow_interface(struct multicast *multicast, struct log *log)
     if (lacks_interface && !multicast->lacks_interface) {
         log_say(log, LOG_WARNING, "disconnect",
                 "%s is gone: this node cannot reach the group until it returns",
-                wanted != NULL ? STRING_OF("the interface %s", wanted) : "the route");
+                wanted != NULL ? STRING_OF(N_("the interface %s"), wanted) : N_("the route"));
     } else if (reason == 0 || has_returned) {
         log_say(log, LOG_INFO, "connect", "%s: joined the group on %s",
-                wanted != NULL ? "the interface is back" : "the route has changed", multicast->interface);
+                wanted != NULL ? N_("the interface is back") : N_("the route has changed"),
+                multicast->interface);
         multicast->has_checked_tunnel = false;
     }
     multicast->lacks_interface = lacks_interface;

@@ -2,10 +2,10 @@
 
 #include "common/base/container_of.h"
 #include "common/base/min_max.h"
+#include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/program.h"
 
-#include <inttypes.h>
 #include <netinet/tcp.h>
 #include <signal.h>
 #include <stdio.h>
@@ -134,7 +134,8 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
         return;
     }
     if (length < 0) {
-        tcp_lose(connection, length == UV_EOF ? "the peer closed the connection" : uv_strerror((int)length));
+        tcp_lose(connection,
+                 length == UV_EOF ? N_("the peer closed the connection") : uv_strerror((int)length));
         return;
     }
     if (length == 0 || connection->lingering) {
@@ -389,10 +390,12 @@ static void log_suppressed(struct tcp_hub *hub, bool at_once)
     uint64_t broken = log_limit_take_suppressed(&hub->broken, uv_now(hub->loop), at_once);
 
     if (refused > 0) {
-        log_say(hub->log, LOG_WARNING, "discard", "%" PRIu64 " more connections were refused", refused);
+        log_say(hub->log, LOG_WARNING, "discard", "%llu more connections were refused",
+                (unsigned long long)refused);
     }
     if (broken > 0) {
-        log_say(hub->log, LOG_WARNING, "discard", "%" PRIu64 " more bad connections were closed", broken);
+        log_say(hub->log, LOG_WARNING, "discard", "%llu more bad connections were closed",
+                (unsigned long long)broken);
     }
 }
 

@@ -1,6 +1,7 @@
 #include "common/replica/links.h"
 
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/system/clock.h"
 
 #include <stdio.h>
@@ -38,8 +39,8 @@ static int read_names(struct links *links, const char *id, struct error *error)
     bool recovers = group->control != NULL;
 
     snprintf(links->name_conflict, sizeof links->name_conflict,
-             "another process already uses the name %s: stop it, or set another NODE_ID. If it is another "
-             "user's, separate the groups with QUEUE_SUFFIX",
+             N_("another process already uses the name %s: stop it, or set another NODE_ID. If it is another "
+                "user's, separate the groups with QUEUE_SUFFIX"),
              id);
     if (links_name(links->exchange, group->variable, group->exchange, error) != 0 ||
         links_queue(links->queue, id, group->queue, error) != 0 ||

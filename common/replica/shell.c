@@ -92,7 +92,7 @@ static int open_all(struct shell *shell, struct error *error)
     }
     event_start(&shell->log, shell->part, shell->role);
     if (config_text("AMQP_URL", NULL) == NULL) {
-        log_say(&shell->log, LOG_INFO, "connect", "AMQP_URL is not set: using " DEFAULT_BROKER " as guest");
+        log_say(&shell->log, LOG_INFO, "connect", "AMQP_URL is not set: using %s as guest", DEFAULT_BROKER);
     }
     shell->runtime.on_signal = on_signal;
     shell->runtime.on_tick = on_tick;

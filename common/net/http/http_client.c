@@ -1,6 +1,7 @@
 #include "common/net/http/http_client.h"
 
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/net/http/http_header.h"
 
 #include <netdb.h>
@@ -166,7 +167,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
         return NULL;
     }
     if (code != HPE_OK) {
-        return "its reply is not HTTP, or is too long";
+        return N_("its reply is not HTTP, or is too long");
     }
     if (connection->call != NULL && connection->call->body.length > 0) {
         await_next_part(connection->call);
@@ -343,7 +344,7 @@ static void check_timeouts(struct tcp_connection *tcp, uint64_t now_ms)
     const struct http_client_connection *connection = connection_of(tcp);
 
     if (tcp->connecting && now_ms - connection->since_ms >= CONNECT_MS) {
-        tcp_lose(tcp, "it does not answer");
+        tcp_lose(tcp, N_("it does not answer"));
     } else if (connection->call == NULL && now_ms - connection->since_ms >= IDLE_MS) {
         tcp_close(tcp);
     }
