@@ -11,6 +11,7 @@
 
 #include "common/base/min_max.h"
 #include "common/base/random.h"
+#include "common/base/words.h"
 #include "common/memory.h"
 
 #include <stdlib.h>
@@ -49,12 +50,12 @@ static void log_loss(struct replica *replica, struct loss loss)
     if (loss.first == 0) {
         return;
     }
-    const char *numbers = loss.first == loss.last ? STRING_OF("number %lld", (long long)loss.first)
-                                                  : STRING_OF("numbers %lld to %lld", (long long)loss.first,
-                                                              (long long)loss.last);
+    const char *numbers = loss.first == loss.last ? STRING_OF(N_("number %lld"), (long long)loss.first)
+                                                  : STRING_OF(N_("numbers %lld to %lld"),
+                                                              (long long)loss.first, (long long)loss.last);
     replica_log_loss(
         replica, LOG_ERROR,
-        STRING_OF("updates of an earlier leader are lost (%s), although clients may have got ok for them",
+        STRING_OF(N_("updates of an earlier leader are lost (%s), although clients may have got ok for them"),
                   numbers));
 }
 

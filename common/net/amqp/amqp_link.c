@@ -137,7 +137,7 @@ struct link_event {
     enum log_level level;
     const char *name;
     const char *broker, *message; /* may be NULL */
-    bool knows_silence;
+    bool is_repeat, knows_silence;
     int64_t silent_ms;
 };
 
@@ -155,6 +155,9 @@ static void log_event_as(struct amqp_link *link, const char *link_name, const st
     }
     if (link->closing) {
         log_json(link->log, "leaving", text_of("true"));
+    }
+    if (event->is_repeat) {
+        log_mark_repeat(link->log);
     }
     if (event->knows_silence) {
         log_int(link->log, "silent_ms", event->silent_ms);
@@ -379,16 +382,18 @@ static int take_confirm(struct amqp_client *client, struct amqp_lane *lane, uint
 /* `blocked` is NULL for connection.unblocked. */
 static int take_block(struct amqp_client *client, const amqp_connection_blocked_t *blocked)
 {
-    char message[320] = "the broker takes publishes again";
+    char message[320];
 
     client->blocked = blocked != NULL;
     amqp_session_limit_writes(&client->session, !client->blocked);
     if (blocked != NULL) {
-        snprintf(message, sizeof message, "the broker takes no publishes for now: %.*s",
+        snprintf(message, sizeof message, N_("the broker takes no publishes for now: %.*s"),
                  (int)blocked->reason.len, (const char *)blocked->reason.bytes);
         text_make_printable(message);
+        log_connect(client->link, LOG_WARNING, NULL, message);
+    } else {
+        log_connect(client->link, LOG_INFO, NULL, N_("the broker takes publishes again"));
     }
-    log_connect(client->link, client->blocked ? LOG_WARNING : LOG_INFO, NULL, message);
     return 0;
 }
 
@@ -655,7 +660,7 @@ static int on_frame(struct amqp_session *session, const amqp_frame_t *frame)
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 5000
 #define STABLE_MS      1000  /* a connection that lasted this long resets the backoff */
-#define REPEAT_MS      10000 /* interval for logging an unchanged failure */
+#define REPEAT_MS      10000 /* a file gets an unchanged failure again after this time */
 
 #define DROP_HEARTBEATS 4 /* RabbitMQ drops a silent connection within three intervals */
 
@@ -688,11 +693,13 @@ static void report_failure(struct amqp_client *client, const char *reason)
 {
     struct amqp_broker *broker = client->broker;
     uint64_t now_ms = uv_now(client->tick.loop);
+    bool is_repeat = strcmp(broker->failure, reason) == 0;
 
-    if (strcmp(broker->failure, reason) != 0 || now_ms >= broker->failure_at_ms + REPEAT_MS) {
+    if (!is_repeat || now_ms >= broker->failure_at_ms + REPEAT_MS) {
         snprintf(broker->failure, sizeof broker->failure, "%s", reason);
         broker->failure_at_ms = now_ms;
-        log_connect(client->link, LOG_WARNING, broker->url->broker, reason);
+        log_link_event(client->link,
+                       &(struct link_event){LOG_WARNING, "connect", broker->url->broker, reason, is_repeat});
         report_state(client, reason);
     }
 }

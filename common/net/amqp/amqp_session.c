@@ -1,5 +1,6 @@
 #include "common/net/amqp/amqp_session.h"
 
+#include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
 
@@ -28,9 +29,9 @@ static int amqp_reason_status(struct error *error, const char *what, int status)
     const char *why = amqp_error_string2(status);
 
     if (status == AMQP_STATUS_TIMEOUT) {
-        why = "the broker does not answer";
+        why = N_("the broker does not answer");
     } else if (status == AMQP_STATUS_CONNECTION_CLOSED) {
-        why = "the broker is gone";
+        why = N_("the broker is gone");
     }
     return error_set(error, ERROR_BROKER, "%s: %s", what, why);
 }
@@ -76,7 +77,7 @@ static int report_tls_failure(struct amqp_session *session, const char *what)
                          "TLS refused: the broker requires a client certificate, and Ordem sends none (%s)",
                          reason);
     }
-    const char *cause = reason != NULL ? reason : "the connection was closed";
+    const char *cause = reason != NULL ? reason : N_("the connection was closed");
     return error_set(&session->error, ERROR_BROKER, "%s: %s", what, cause);
 }
 
@@ -87,7 +88,7 @@ static int report_break(struct amqp_session *session, int status)
         return report_tls_failure(session, "TLS failed");
     }
     if (session->phase == AMQP_LOGGED_IN) {
-        return amqp_reason_status(&session->error, request_or(session, "the connection broke"), status);
+        return amqp_reason_status(&session->error, request_or(session, N_("the connection broke")), status);
     }
     if (status == AMQP_STATUS_CONNECTION_CLOSED) {
         return error_set(&session->error, ERROR_BROKER,
@@ -356,7 +357,7 @@ static int take_login_method(struct amqp_session *session, amqp_method_number_t 
         return session->on_open(session);
     }
     if (id == AMQP_CONNECTION_CLOSE_METHOD) {
-        snprintf(what, sizeof what, "the broker refuses user \"%.60s\"", session->url->user);
+        snprintf(what, sizeof what, N_("the broker refuses user \"%.60s\""), session->url->user);
         return amqp_reason_method(&session->error, what, method);
     }
     return report_break(session, AMQP_STATUS_WRONG_METHOD);
@@ -374,7 +375,7 @@ static int take_frame(struct amqp_session *session, const amqp_frame_t *frame)
     if (id == AMQP_CONNECTION_CLOSE_METHOD) {
         amqp_session_send(session, 0, AMQP_CONNECTION_CLOSE_OK_METHOD, &(amqp_connection_close_ok_t){0});
         (void)amqp_session_flush(session);
-        return amqp_session_refused(session, "the broker closed the connection", &frame->payload.method);
+        return amqp_session_refused(session, N_("the broker closed the connection"), &frame->payload.method);
     }
     return session->on_frame(session, frame);
 }

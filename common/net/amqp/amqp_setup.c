@@ -2,6 +2,8 @@
  * answer. Start reading at run_step, near the end. */
 #include "common/net/amqp/amqp_setup.h"
 
+#include "common/base/words.h"
+
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -194,7 +196,7 @@ static int join_exchange(struct amqp_setup *setup)
 {
     char message[AMQP_NAME_MAX + 80];
 
-    snprintf(message, sizeof message, "exchange %s exists with other properties, and is joined as it is",
+    snprintf(message, sizeof message, N_("exchange %s exists with other properties, and is joined as it is"),
              current(setup)->name);
     setup->on_note(setup, message);
     return next_step(setup);
@@ -540,7 +542,7 @@ amqp_channel_t amqp_setup_free_channel(const struct amqp_setup *setup)
 static int take_refusal(struct amqp_setup *setup, const amqp_method_t *method)
 {
     int refusal = ((const amqp_channel_close_t *)method->decoded)->reply_code;
-    int code = amqp_session_refused(setup->session, "the broker closed the channel", method);
+    int code = amqp_session_refused(setup->session, N_("the broker closed the channel"), method);
     bool wrong_type = refusal == PRECONDITION_FAILED && strstr(setup->session->error.text, "'type'") != NULL;
 
     if (refusal == RESOURCE_LOCKED) {
@@ -569,7 +571,7 @@ int amqp_setup_receive(struct amqp_setup *setup, amqp_channel_t channel, const a
         case AMQP_BASIC_DELIVER_METHOD:
             return take_token(setup, method->decoded);
         case AMQP_CHANNEL_CLOSE_METHOD:
-            return amqp_session_refused(setup->session, "the broker took a lock away", method);
+            return amqp_session_refused(setup->session, N_("the broker took a lock away"), method);
         case AMQP_BASIC_CANCEL_METHOD:
             return error_set(&setup->session->error, ERROR_BROKER,
                              "the broker revoked a lock: its queue was deleted or moved");
@@ -581,7 +583,8 @@ int amqp_setup_receive(struct amqp_setup *setup, amqp_channel_t channel, const a
         return 0; /* left over from an earlier step */
     }
     if (method->id == AMQP_CHANNEL_CLOSE_METHOD && setup->step == setup->step_count) {
-        return amqp_session_refused(setup->session, "a queue is gone", method); /* amqp_setup_check_queues */
+        return amqp_session_refused(setup->session, N_("a queue is gone"),
+                                    method); /* amqp_setup_check_queues */
     }
     if (method->id == AMQP_BASIC_GET_OK_METHOD) { /* check_empty has found another message */
         return report_incomplete(setup);

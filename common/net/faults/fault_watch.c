@@ -142,7 +142,7 @@ static void release_unheld(struct fault_watch *watch)
 
 static void on_poll(uv_timer_t *timer);
 
-static void log_settings(struct log *log, const struct fault_settings *settings)
+static void log_settings(struct log *log, const struct fault_settings *settings, bool is_repeat)
 {
     if (!log_begin(log, LOG_INFO, "fault")) {
         return;
@@ -158,7 +158,17 @@ static void log_settings(struct log *log, const struct fault_settings *settings)
     if (settings->hold[0] != '\0') {
         log_string(log, "hold", settings->hold);
     }
+    if (is_repeat) {
+        log_mark_repeat(log);
+    }
     log_end(log);
+}
+
+void fault_watch_log_last(struct fault_watch *watch)
+{
+    if (watch->is_quiet && watch->settings.partition[0] != '\0') {
+        log_settings(watch->log, &watch->settings, false);
+    }
 }
 
 void fault_watch_set(struct fault_watch *watch, const struct fault_settings *settings)
@@ -177,7 +187,7 @@ void fault_watch_set(struct fault_watch *watch, const struct fault_settings *set
     watch->shown[0] = '\0';
     watch->active = fault_settings_active(settings);
     stop_or_start_clock(watch);
-    log_settings(watch->log, settings);
+    log_settings(watch->log, settings, watch->is_quiet);
     watch->on_change(watch);
     release_unheld(watch);
 }

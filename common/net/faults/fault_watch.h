@@ -39,6 +39,8 @@ struct fault_watch {
     bool traces;                    /* NET_TRACE */
     bool active;                    /* at least one fault is set */
 
+    bool is_quiet; /* other members show changed settings on the screen that they share with this process */
+
     void (*on_change)(struct fault_watch *); /* also called by fault_watch_open */
 
     /* Private. */
@@ -69,6 +71,10 @@ void fault_watch_warn_of_lag(struct log *log);
  * out. */
 void fault_watch_log(struct fault_watch *watch, const char *fault, struct text peer, const char *direction,
                      const char *path, int64_t delay_ms);
+
+/* Call it before the process begins to stop. The judge needs to know of a partition that is in force then, so
+ * a quiet watch shows it now. */
+void fault_watch_log_last(struct fault_watch *watch);
 
 /* Replaces the settings until the file changes. */
 void fault_watch_set(struct fault_watch *watch, const struct fault_settings *settings);

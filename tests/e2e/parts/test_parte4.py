@@ -104,6 +104,17 @@ def test_a_follower_refuses_set_and_names_the_leader():
         assert reply["leader_address"] in reply["message"], reply
 
 
+def test_a_follower_sends_no_client_to_a_silent_leader():
+    with group() as store:
+        leader, (follower,) = start_all(store, 1)
+        wait_until(lambda: "leader_address" in follower.set("x", 1), "the leader's address")
+        leader.kill()
+        wait_until(lambda: "leader does not answer" in follower.set("x", 1)["message"], follower.screen)
+        assert not {"leader", "leader_address"} & follower.set("x", 1).keys()
+        leader.restart()
+        wait_until(lambda: "leader_address" in follower.set("x", 1), "the address again")
+
+
 def long_a_follower_names_an_address_that_another_machine_can_reach():
     with classroom() as (first, second):
         url = first.start(f"build/lab broker --host {first.address}").stdout.readline().strip()
