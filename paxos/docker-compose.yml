@@ -1,4 +1,5 @@
-# Five proposers, five acceptors, two learners, three cluster stores and five clients: any minority may die.
+# Five proposers, five acceptors, two learners, three cluster stores and five clients.
+# Once it has elected a leader, it goes on with any three acceptors, one proposer and one learner.
 #
 #   docker compose up     here, then in other terminals:
 #   docker compose run --rm demo

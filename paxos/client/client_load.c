@@ -3,6 +3,7 @@
 #include "paxos/client/client.h"
 
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "paxos/wire/fields.h"
 
 #include <inttypes.h>
@@ -54,7 +55,7 @@ static void log_if_ended(struct client_process *client)
     bool has_ended = !client->load.running && client->load.in_flight == 0;
 
     if (has_ended && log_begin(&client->process.log, LOG_INFO, "load")) {
-        log_string(&client->process.log, "message", "the load has ended");
+        log_string(&client->process.log, "message", N_("the load has ended"));
         log_int(&client->process.log, "done", (int64_t)client->load.done);
         log_int(&client->process.log, "failed", (int64_t)client->load.failed);
         log_end(&client->process.log);
@@ -191,8 +192,8 @@ int client_load_post_start(struct process_request *request)
     if (client->process.leaving || client->load.running || client->load.in_flight > 0) {
         return process_fail(request, HTTP_CONFLICT, "a load is running: POST /stop ends it");
     }
-    log_say(&client->process.log, LOG_INFO, "load", "a load of %" PRIu64 " operations a second begins",
-            settings.rate);
+    log_say(&client->process.log, LOG_INFO, "load", "a load of %llu operations a second begins",
+            (unsigned long long)settings.rate);
     load_start(client, &settings);
     return process_answer_page(request, client_load_describe(client));
 }

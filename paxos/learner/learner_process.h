@@ -53,8 +53,11 @@ struct learner_process {
     struct coordinator coordinator;
     struct learner_stores stores;
 
-    bool logged_other_members, logged_stranded; /* these faults are logged once */
-    uint64_t logged_hold;                       /* the highest instance that was logged as held back */
+    struct ballot leader; /* the highest ballot of a heartbeat */
+    struct peer_watch leader_watch;
+    struct log_condition stranded;
+    bool logged_other_members; /* this fault is logged once */
+    uint64_t logged_hold;      /* the highest instance that was logged as held back */
     struct {
         uint64_t delivered; /* commands applied since the start */
         uint64_t repeated;  /* retries that were not applied again */

@@ -1,5 +1,6 @@
 /* A learner that needs forgotten instances fetches the state of another learner, or a store's backup, page by
  * page. It saves the state in one transaction, and only then installs it. */
+#include "common/base/words.h"
 #include "paxos/learner/learner_process.h"
 
 /* ---- fetching ---- */
@@ -110,7 +111,7 @@ void learner_fetch_saved(struct learner_process *learner)
 {
     install(learner, &learner->fetch.snapshot);
     if (log_begin(&learner->process.log, LOG_INFO, "recover")) {
-        log_string(&learner->process.log, "message", "installed a snapshot");
+        log_string(&learner->process.log, "message", N_("installed a snapshot"));
         log_int(&learner->process.log, "instance", (int64_t)learner->fetch.snapshot.instance);
         log_int(&learner->process.log, "seq", (int64_t)learner->state.commands);
         log_state(learner, learner->fetch.from->name);

@@ -6,8 +6,6 @@
 
 #include <inttypes.h>
 
-#define BACKUP_BEATS 10 /* heartbeats between two offers of one checkpoint: a store may lose its backup */
-
 /* ---- batches ---- */
 
 /* Writes the body of one phase. Returns false if the writes do not fit into it. */
@@ -67,7 +65,7 @@ static void offer_checkpoint(struct learner_process *learner)
 {
     learner->stores.beats++;
 
-    bool is_due = learner->stores.beats % BACKUP_BEATS == 0;
+    bool is_due = learner->stores.beats % PROCESS_BACKUP_BEATS == 0;
     bool backup_is_old = learner->rule.backup < learner->rule.checkpoint;
 
     if (is_due || backup_is_old || learner_needs_backup(&learner->rule)) {

@@ -156,6 +156,8 @@ static void join(struct paxos_process *process, uint64_t id)
     cluster->has_joined = true;
     uv_timer_set_repeat(&cluster->timer, ASK_AGAIN_MS);
     process->peers.is_quarantined = false;
+    log_condition_end(&process->log, &cluster->quarantine, "recover",
+                      "the acceptors have confirmed this member's data");
     if (process->role->on_joined != NULL) {
         process->role->on_joined(process->owner);
     }
@@ -235,11 +237,11 @@ static void on_timer(uv_timer_t *timer)
                              text_of("{\"proposerId\":1}"), MAX(ANSWER_MS, process->timeout_ms));
         }
     }
-    if (is_late && process->peers.is_quarantined && !cluster->has_warned) {
-        cluster->has_warned = true;
-        log_say(&process->log, LOG_WARNING, "recover",
-                "waiting for a majority of ACCEPTORS to confirm that the data in %s belongs to their cluster",
-                process->folder);
+    if (is_late && process->peers.is_quarantined) {
+        log_condition_say(
+            &process->log, &cluster->quarantine, LOG_WARNING, "recover",
+            "waiting for a majority of ACCEPTORS to confirm that the data in %s belongs to their cluster",
+            process->folder);
     }
 }
 

@@ -11,6 +11,7 @@
 #ifndef ORDEM_PAXOS_CLUSTER_ID_H
 #define ORDEM_PAXOS_CLUSTER_ID_H
 
+#include "common/log/log_condition.h"
 #include "common/net/http/http_client.h"
 #include "paxos/rules/membership.h"
 
@@ -42,7 +43,8 @@ struct cluster_id {
     /* Private. */
 
     struct cluster_claim claim;
-    bool is_asking, has_joined, has_warned;
+    bool is_asking, has_joined;
+    struct log_condition quarantine;
     uv_timer_t timer;
     struct cluster_witness witnesses[PAXOS_MEMBERS_MAX];
     unsigned witness_count;

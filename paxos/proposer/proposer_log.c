@@ -4,18 +4,14 @@
  *     promised   an acceptor has promised, and reported what it has accepted
  *     outbid     an acceptor has promised a higher ballot, so this attempt ends
  *     elect      a majority has promised: it leads
+ *     follow     another proposer leads
  *     adopt      it proposes a reported value again, or fills a gap
  *     accept     it asks the acceptors to accept an instance
  *     vote       an acceptor has accepted it; a majority of votes decides it */
+#include "common/base/words.h"
 #include "paxos/proposer/proposer_process.h"
 
 #define ADOPTED_LINES_MAX 10 /* after a restart, a leader may adopt thousands of commands */
-
-static void add_ballot(struct log *log, struct ballot ballot)
-{
-    log_int(log, "proposal_number", (int64_t)ballot.round);
-    log_int(log, "proposer_id", ballot.proposer);
-}
 
 /* Returns false for bytes that are no command. */
 static bool read_command(struct proposer_process *proposer, const struct client_command *command,
@@ -35,8 +31,9 @@ static void log_prepare(struct proposer_process *proposer, const struct paxos_me
     struct log *log = &proposer->process.log;
 
     if (log_begin(log, LOG_INFO, "prepare")) {
-        add_ballot(log, prepare->ballot);
+        process_log_ballot(log, "proposal_number", prepare->ballot);
         log_int(log, "from_instance", (int64_t)proposer->rule.first);
+        log_sentence(log, "tries to lead");
         log_end(log);
     }
 }
@@ -51,7 +48,7 @@ static void log_promised(struct proposer_process *proposer, const struct paxos_m
         reported += promise->proposals[i].instance >= proposer->rule.first;
     }
     if (log_begin(log, LOG_INFO, "promised")) {
-        add_ballot(log, promise->ballot);
+        process_log_ballot(log, "proposal_number", promise->ballot);
         log_int(log, "acceptor", promise->from);
         log_int(log, "accepted", reported);
         log_end(log);
@@ -73,7 +70,8 @@ void proposer_log_answer(struct proposer_process *proposer, const struct paxos_m
     if (message->type == PAXOS_PROMISE && order == 0) {
         log_promised(proposer, message);
     } else if (message->type == PAXOS_NACK && order > 0 && log_begin(log, LOG_INFO, "outbid")) {
-        add_ballot(log, message->ballot);
+        process_log_ballot(log, "proposal_number", message->ballot);
+        log_sentence(log, "gives way to proposer-%u", message->ballot.proposer);
         log_end(log);
     }
 }
@@ -116,52 +114,94 @@ static void log_adopted(struct proposer_process *proposer)
     }
 }
 
+/* ---- who leads ---- */
+
+/* The line that names a leader also ends the wait for the acceptors. */
+static void end_absence(struct proposer_status *status)
+{
+    status->has_seen_leader = true;
+    status->silent_acceptors = (struct log_condition){0};
+}
+
 static void log_leadership(struct proposer_process *proposer, enum log_level level, const char *event,
-                           struct ballot ballot)
+                           struct ballot ballot, const char *message)
 {
     struct log *log = &proposer->process.log;
 
     if (log_begin(log, level, event)) {
-        log_int(log, "epoch", (int64_t)ballot.round);
-        log_int(log, "proposer_id", ballot.proposer);
+        process_log_ballot(log, "epoch", ballot);
         log_int(log, "next_seq", (int64_t)proposer->rule.next);
+        log_string(log, "message", message);
         log_end(log);
     }
 }
 
 void proposer_log_lead(struct proposer_process *proposer, struct ballot ballot)
 {
-    log_leadership(proposer, LOG_INFO, "elect", ballot);
+    end_absence(&proposer->status);
+    proposer->status.elected_ms = proposer->rule.now_ms;
+    log_leadership(proposer, LOG_INFO, "elect", ballot, N_("leads: a majority has promised"));
     log_adopted(proposer);
 }
 
+/* The rule has three reasons to step down, and its highest ballot tells them apart. Two proposers may win
+ * at almost the same time, even at a healthy start. The first one then steps down without a warning. */
 void proposer_log_step_down(struct proposer_process *proposer, struct ballot ballot)
 {
-    log_leadership(proposer, LOG_WARNING, "step_down", ballot);
+    struct ballot highest = proposer->rule.highest;
+    const char *why = STRING_OF(N_("leads no more: proposer-%u has a higher ballot"), highest.proposer);
+    bool was_duel = proposer->rule.now_ms - proposer->status.elected_ms < proposer->process.timeout_ms;
+
+    if (ballot_compare(highest, ballot) == 0) {
+        why = N_("leads no more: no majority of the acceptors answers");
+    } else if (highest.proposer == ballot.proposer) {
+        why = N_("leads no more: it repeats phase 1 for a learner that misses votes");
+    }
+    log_leadership(proposer, was_duel ? LOG_INFO : LOG_WARNING, "step_down", ballot, why);
 }
 
-void proposer_log_contact(struct proposer_process *proposer)
+/* Warns when the link to the leader works in one direction only. */
+static void log_contact(struct proposer_process *proposer)
 {
     struct paxos_process *process = &proposer->process;
-    bool misses_leader = contact_misses_leader(&proposer->contact);
-    bool is_unreachable = contact_is_unreachable(&proposer->contact, &proposer->rule);
+    struct proposer_status *status = &proposer->status;
 
-    if (misses_leader && !proposer->logged_missed_leader) {
+    if (contact_misses_leader(&proposer->contact)) {
         const struct peer *leader =
             &process->peers.of[ROLE_PROPOSER].items[proposer->contact.leader.proposer];
-        log_say(&process->log, LOG_WARNING, "fault",
-                "%s sends heartbeats, but cannot be reached at %s, so another proposer takes over: open that "
-                "port in its firewall",
-                leader->name, leader->client.target.authority);
+        log_condition_say(
+            &process->log, &status->one_way_link, LOG_WARNING, "fault",
+            "%s sends heartbeats, but cannot be reached at %s, so another proposer takes over: open that "
+            "port in its firewall",
+            leader->name, leader->client.target.authority);
+    } else if (contact_is_unreachable(&proposer->contact, &proposer->rule)) {
+        log_condition_say(
+            &process->log, &status->one_way_link, LOG_WARNING, "fault",
+            "the leader cannot reach this proposer at %s: open that port in this machine's firewall, and "
+            "check PROPOSERS",
+            proposer->address.target->authority);
+    } else if (proposer->rule.knows_leader && proposer->contact.fetched == 0) {
+        log_condition_end(&process->log, &status->one_way_link, "connect",
+                          "the link to the leader works in both directions");
     }
-    if (is_unreachable && !proposer->logged_unreachable) {
-        log_say(&process->log, LOG_WARNING, "fault",
-                "the leader cannot reach this proposer at %s: open that port in this machine's firewall, and "
-                "check PROPOSERS",
-                proposer->address.target->authority);
+}
+
+void proposer_log_status(struct proposer_process *proposer)
+{
+    const struct proposer *rule = &proposer->rule;
+    struct proposer_status *status = &proposer->status;
+    bool follows = rule->phase == PROPOSER_FOLLOWS && rule->knows_leader;
+
+    log_contact(proposer);
+    if (follows && ballot_compare(rule->highest, status->followed) != 0) {
+        end_absence(status);
+        status->followed = rule->highest;
+        process_log_leader(&proposer->process, rule->highest);
+    } else if (rule->checks_list && status->followed.proposer != 0) {
+        log_say(&proposer->process.log, LOG_WARNING, "disconnect",
+                "the leader, proposer-%u, is silent: an election begins", status->followed.proposer);
+        status->followed = (struct ballot){0};
     }
-    proposer->logged_missed_leader = misses_leader;
-    proposer->logged_unreachable = is_unreachable;
 }
 
 /* ---- phase 2 ---- */
@@ -177,7 +217,7 @@ static void log_accept(struct proposer_process *proposer, const struct paxos_mes
         bool is_new = ballot_compare(accept->ballot, logged->ballot) != 0 || instance > logged->instance;
         if (is_new && log_begin(log, LOG_DEBUG, "accept")) {
             log_int(log, "instance", (int64_t)instance);
-            add_ballot(log, accept->ballot);
+            process_log_ballot(log, "proposal_number", accept->ballot);
             log_end(log);
             *logged = (struct proposal){.instance = instance, .ballot = accept->ballot};
         }

@@ -2,6 +2,7 @@
  * logged, and added to their error messages. */
 #include "paxos/proposer/proposer_process.h"
 
+#include "common/base/words.h"
 #include "paxos/wire/message_json.h"
 
 #include <inttypes.h>
@@ -38,11 +39,10 @@ static void explain_other_members(struct proposer_process *proposer, struct erro
     if (other != NULL) {
         write_list(&ours, identities, proposer->rule.options.acceptors);
         write_list(&theirs, other->members.identities, other->members.count);
-        error_set(
-            error, ERROR_CONFIG,
-            "acceptor-%" PRIu32
-            " has the member list %s, but ACCEPTORS names %s: see paxos members, or delete all members' data",
-            other->from, buffer_string(&theirs), buffer_string(&ours));
+        error_set(error, ERROR_CONFIG,
+                  "acceptor-%u has the member list %s, but ACCEPTORS names %s: see paxos members, or delete "
+                  "all members' data",
+                  other->from, buffer_string(&theirs), buffer_string(&ours));
     }
     buffer_free(&ours);
     buffer_free(&theirs);
@@ -113,7 +113,7 @@ static void explain_obstacle(struct proposer_process *proposer, struct error *er
 {
     if (proposer->obstacles.full != 0) {
         uint32_t lowest = members_lowest(proposer->obstacles.full);
-        error_set(error, ERROR_FULL, "the disk of acceptor-%" PRIu32 " is full", lowest);
+        error_set(error, ERROR_FULL, "the disk of acceptor-%u is full", lowest);
     } else if (obstacle_is_stranded(proposer)) {
         error_set(error, ERROR_CONFIG,
                   "the learners cannot catch up: start a learner or store that has the data, or delete the "
@@ -154,18 +154,61 @@ static void explain_stranger(struct proposer_process *proposer, struct error *er
         if (proposer->rule.answers[i] != NULL &&
             !membership_has(&proposer->rule.members, i, proposer->rule.answers[i]->identity)) {
             error_set(error, ERROR_CONFIG,
-                      "acceptor-%" PRIu32
-                      " is not counted: its disk is not in the member list; see paxos members",
-                      i);
+                      "acceptor-%u is not counted: its disk is not in the member list; see paxos members", i);
             return;
         }
     }
 }
 
+/* Every election begins with silent acceptors. So this function waits until the calls to all of them have
+ * failed. Before the first leader, the acceptors may only be starting. */
+static void log_silent_acceptors(struct proposer_process *proposer)
+{
+    const struct proposer *rule = &proposer->rule;
+    uint32_t failing = peers_with_circuit(&proposer->process.peers, ROLE_ACCEPTOR, CIRCUIT_OPEN);
+    bool has_served = proposer->status.has_seen_leader;
+    struct error why = {0};
+
+    if (!rule->checks_list || rule->obstacle != OBSTACLE_SILENT) {
+        return;
+    }
+    for (uint32_t i = 1; i <= rule->options.acceptors; i++) {
+        if (rule->answers[i] == NULL && !members_contain(failing, i)) {
+            return;
+        }
+    }
+    explain_acceptors(proposer, &why);
+    bool has_majority =
+        rule->options.acceptors - members_count(failing) >= members_majority(rule->options.acceptors);
+    log_condition_say(&proposer->process.log, &proposer->status.silent_acceptors,
+                      has_served ? LOG_WARNING : LOG_INFO, has_served ? "disconnect" : "connect", "%s: %s",
+                      has_majority ? N_("cannot lead yet")
+                                   : N_("cannot lead without a majority of the acceptors"),
+                      why.text);
+}
+
+/* Only a leader calls the learners. */
+static void watch_learners(struct proposer_process *proposer)
+{
+    struct paxos_process *process = &proposer->process;
+
+    if (proposer->rule.phase != PROPOSER_LEADS || process->peers.of[ROLE_LEARNER].count == 0) {
+        return;
+    }
+    if (peers_with_circuit(&process->peers, ROLE_LEARNER, CIRCUIT_CLOSED) == 0) {
+        peer_watch_miss(&proposer->status.learners, &process->log, RUNTIME_TICK_MS, process->timeout_ms,
+                        N_("a learner"),
+                        N_("no learner answers: writes are decided but not applied, and reads fail"));
+    } else if ((proposer->obstacles.following | proposer->obstacles.stranded) != 0) {
+        peer_watch_hear(&proposer->status.learners, &process->log, N_("a learner"));
+    }
+}
+
 /* Logs an obstacle that needs an operator, once. The pause is needed because its text may change while
  * answers arrive. */
-void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
+static void log_obstacle(struct proposer_process *proposer, uint64_t now_ms)
 {
+    struct proposer_obstacles *obstacles = &proposer->obstacles;
     struct error error = {0};
 
     if (obstacle_is_stranded(proposer) || !proposer->rule.knows_leader) {
@@ -173,12 +216,23 @@ void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
     } else if (proposer->rule.phase == PROPOSER_LEADS) {
         explain_stranger(proposer, &error);
     }
-    if (error.code == ERROR_CONFIG && now_ms >= proposer->obstacles.log_again_ms &&
-        strcmp(error.text, proposer->obstacles.logged.text) != 0) {
-        proposer->obstacles.log_again_ms = now_ms + OBSTACLE_PAUSE_MS;
-        proposer->obstacles.logged = error;
+    if (error.code == ERROR_CONFIG && now_ms >= obstacles->log_again_ms &&
+        strcmp(error.text, obstacles->logged.text) != 0) {
+        obstacles->log_again_ms = now_ms + OBSTACLE_PAUSE_MS;
+        obstacles->logged = error;
         log_say(&proposer->process.log, LOG_WARNING, "fault", "%s", error.text);
+    } else if (error.code == ERROR_NONE && obstacles->logged.code != ERROR_NONE &&
+               proposer->rule.knows_leader) {
+        log_say(&proposer->process.log, LOG_INFO, "recover", "no longer true: %s", obstacles->logged.text);
+        obstacles->logged = error;
     }
+}
+
+void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
+{
+    log_silent_acceptors(proposer);
+    watch_learners(proposer);
+    log_obstacle(proposer, now_ms);
 }
 
 /* ---- refusals ---- */

@@ -2,6 +2,7 @@
  * learners to count it as live again. Only then does it serve reads. */
 #include "paxos/store/store_process.h"
 
+#include "common/base/words.h"
 #include "common/system/clock.h"
 
 #include <inttypes.h>
@@ -73,7 +74,7 @@ static void serve(struct store_process *store, uint64_t finished)
     }
     store->catch_up.step = SYNC_DONE;
     if (log_begin(&store->process.log, LOG_INFO, "recover")) {
-        log_string(&store->process.log, "message", "synchronised, and serves reads");
+        log_string(&store->process.log, "message", N_("synchronised, and serves reads"));
         log_int(&store->process.log, "complete", (int64_t)store->rule.complete);
         log_end(&store->process.log);
     }

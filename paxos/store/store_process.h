@@ -39,6 +39,7 @@ struct store_process {
     struct store rule;
     struct store_disk disk;
     struct store_backup backup;
+    struct peer_watch learners;
     struct store_catch_up catch_up;
     bool stop_after_prepare; /* STORE_STOP_AFTER=prepare: exit on the first commit */
 
