@@ -65,7 +65,7 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     proxy->volume_quiet_ticks++;
     process_watch_servers(process, &proxy->servers, N_("no server is connected: nothing is published"));
     if (clients->overflows > 0 && log_begin(&process->log, LOG_WARNING, "discard")) {
-        log_string(&process->log, "reason", "a subscriber does not read as fast as others publish");
+        log_string(&process->log, "reason", N_("a subscriber does not read as fast as others publish"));
         log_int(&process->log, "times", (int64_t)clients->overflows);
         log_end(&process->log);
     }

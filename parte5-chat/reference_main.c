@@ -8,6 +8,7 @@
  * rank is sent. The ranks of RETURNING_RANK=new are not stored: after a restart, the first ranks apply again.
  */
 #include "common/base/container_of.h"
+#include "common/base/words.h"
 #include "common/config.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
@@ -173,7 +174,7 @@ static void log_departure(struct reference_process *reference, unsigned number)
     if (!(reference->heard & SERVER_BIT(number))) {
         log_say(log, LOG_INFO, "connect", "waiting for %s", name);
     } else if (log_begin(log, LOG_WARNING, "disconnect")) {
-        add_server(reference, number, "no heartbeat");
+        add_server(reference, number, N_("no heartbeat"));
         if (reference->server_lists[number][0] != '\0') {
             log_sentence(log, "%s counts as dead", name);
         } else {
@@ -224,7 +225,7 @@ static void compare_lists(struct reference_process *reference, unsigned number, 
         struct text other = text_of(reference->server_lists[i]);
         if ((alive & SERVER_BIT(i)) && other.length > 0 && !text_equal(other, list)) {
             const char *warning =
-                STRING_OF("SERVERS differs: here it has %.*s, but a live %s has %s", (int)list.length,
+                STRING_OF(N_("SERVERS differs: here it has %.*s, but a live %s has %s"), (int)list.length,
                           list.bytes, reference->rule.servers[i - 1].name, reference->server_lists[i]);
             text_copy(reference->warning, sizeof reference->warning, text_of(warning));
             text_make_printable(reference->warning); /* a name may have been cut */

@@ -1,5 +1,6 @@
 /* A server's connection to the broker. The broker sends requests to every connected server, so a server that
  * must not answer clients disconnects. */
+#include "common/base/words.h"
 #include "parte5-chat/server/server.h"
 
 void server_open_broker(struct server *server)
@@ -42,8 +43,8 @@ void server_log_no_broker(struct server *server)
 {
     if (log_begin(&server->process.log, LOG_WARNING, "unreachable")) {
         log_string(&server->process.log, "reason",
-                   STRING_OF("cannot connect to the broker at %s", server->broker_link.endpoint));
-        log_string(&server->process.log, "message", "this server lets another one lead");
+                   STRING_OF(N_("cannot connect to the broker at %s"), server->broker_link.endpoint));
+        log_string(&server->process.log, "message", N_("this server lets another one lead"));
         log_end(&server->process.log);
     }
 }

@@ -7,6 +7,7 @@
  * Servers greet each other as often as they send heartbeats. A greeting shows that the link works, offers its
  * connection as a return path, and describes its sender. It has the form of an answer to `heartbeat`, which
  * servers before 1.9.0 ignore. The simulated faults (NET_…) do not apply to it. */
+#include "common/base/words.h"
 #include "parte5-chat/server/server_replicated.h"
 
 #include <sys/param.h>
@@ -64,10 +65,10 @@ void server_log_unreachable(struct server *server, unsigned from, unsigned to)
 
     if (log_begin(log, LOG_WARNING, "unreachable")) {
         log_string(log, "reason",
-                   STRING_OF("%s cannot connect to %s at %s", members[from].name, members[to].name,
+                   STRING_OF(N_("%s cannot connect to %s at %s"), members[from].name, members[to].name,
                              members[to].address.authority));
         log_string(log, "message",
-                   STRING_OF("check that address, and open TCP port %u in its firewall",
+                   STRING_OF(N_("check that address, and open TCP port %u in its firewall"),
                              (unsigned)members[to].address.port));
         log_end(log);
     }

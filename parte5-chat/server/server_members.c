@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-/* ---- the primary, and the reference server ---- */
+/* ---- the primary, the backups, and the reference server ---- */
 
 void server_hear_primary(struct server *server, unsigned from)
 {
@@ -17,6 +17,25 @@ void server_hear_primary(struct server *server, unsigned from)
         const char *name = server->members.items[from].name;
         server_log_leader(server, "follow", "backup", replication->epoch, name);
         peer_watch_hear(&server->watches.leader, &server->process.log, name);
+    }
+}
+
+/* The primary drops a backup only when a write waits for it, and then logs that. In an idle chat, this
+ * function tells of the silence. */
+static void watch_backup(struct server *server, unsigned peer, uint64_t passed_ms)
+{
+    struct server_link *link = &server->replicated->links[peer];
+    uint64_t half_timeout_ms = server->replicated->timeout_ms / 2;
+    const char *name = server->members.items[peer].name;
+
+    if (!replication_leads(&server->replication) ||
+        server->replication.as_primary.members[peer].state == MEMBER_OUT) {
+        link->backup = (struct peer_watch){0};
+    } else if (link->quiet_ms < half_timeout_ms) {
+        peer_watch_hear(&link->backup, &server->process.log, name);
+    } else {
+        peer_watch_miss(&link->backup, &server->process.log, passed_ms, half_timeout_ms, name,
+                        STRING_OF(N_("the backup %s is silent"), name));
     }
 }
 
@@ -36,6 +55,11 @@ void server_watch_members(struct server *server, uint64_t passed_ms)
         peer_watch_miss(&server->watches.leader, log, passed_ms, state->timeout_ms * 3 / 4, N_("a primary"),
                         STRING_OF(N_("the primary, %s, is silent: writes wait for a takeover"),
                                   server->leader));
+    }
+    for (unsigned peer = 1; peer <= server->members.count; peer++) {
+        if (peer != server->self) {
+            watch_backup(server, peer, passed_ms);
+        }
     }
 }
 
@@ -113,7 +137,7 @@ static void report_missing_servers(struct server *server)
         log_string(&server->process.log, "state", "waits");
         log_text(&server->process.log, "server", buffer_text(&names));
         log_string(&server->process.log, "reason", reason_to_wait(server));
-        log_sentence(&server->process.log, "cannot accept writes yet");
+        log_sentence(&server->process.log, "accepts no writes yet: waiting for %s", buffer_string(&names));
         log_end(&server->process.log);
     }
     buffer_free(&names);

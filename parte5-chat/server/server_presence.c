@@ -7,6 +7,7 @@
 #include "common/base/min_max.h"
 #include "parte5-chat/server/server_replicated.h"
 
+#include "common/base/words.h"
 #include "common/system/clock.h"
 
 /* ---- another chat ---- */
@@ -31,10 +32,10 @@ static void log_other_chat(struct server *server, unsigned peer)
     if (log_begin(log, LOG_WARNING, "elect")) {
         log_string(log, "state", "waits");
         log_string(log, "server", server->members.items[peer].name);
-        log_string(log, "reason", "holds another chat's data, and neither chat is served yet");
+        log_string(log, "reason", N_("holds another chat's data, and neither chat is served yet"));
         log_string(log, "message",
-                   "start the other servers, or let the one with the unwanted data start afresh: stop it, "
-                   "move its DATA_DIR away, and restart it");
+                   N_("start the other servers, or let the one with the unwanted data start afresh: stop it, "
+                      "move its DATA_DIR away, and restart it"));
         log_end(log);
     }
 }

@@ -23,6 +23,7 @@ struct server_link {
     uint64_t quiet_ms;         /* the time since the peer's last message */
     uint64_t return_path_ms;   /* how long this server has been using the return path */
     uint64_t next_greeting_ms; /* the time until this server greets again */
+    struct peer_watch backup;  /* used while this server is the primary */
 
     /* From the peer's greetings. */
     char address[ENVELOPE_ADDRESS_MAX]; /* that of the peer's connection at the listener */
@@ -117,7 +118,7 @@ void server_log_unreachable(struct server *server, unsigned from, unsigned to);
 /* Logs the primary of a backup. Call it after the replication has handled a message of server `from`. */
 void server_hear_primary(struct server *server, unsigned from);
 
-/* Logs when the primary or the reference server falls silent. */
+/* Logs when the primary, a backup or the reference server falls silent. */
 void server_watch_members(struct server *server, uint64_t passed_ms);
 
 /* ---- server_replicated.c ---- */

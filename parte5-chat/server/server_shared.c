@@ -117,7 +117,8 @@ static void watch_leader(struct server *server, uint64_t passed_ms)
     const struct lease *lease = &server->shared->lease;
     struct log *log = &server->process.log;
     unsigned owner = lease->lock.owner;
-    const char *name = server->shared->lock.owner;
+    bool is_namesake = strcmp(server->shared->lock.owner, server->process.id) == 0; /* as after a restart */
+    const char *name = is_namesake ? N_("another process with this name") : server->shared->lock.owner;
 
     if (owner == NO_SERVER || owner == server->self || server->shared->lock_failed) {
         return;
@@ -182,7 +183,7 @@ static void tick(struct server *server, uint64_t now_ms, struct coordinations *o
 
     if (unlogged > 0) {
         log_problem(server, state->lease.leading ? "leads" : "waits",
-                    "further attempts to use the volume have failed", unlogged);
+                    N_("further attempts to use the volume have failed"), unlogged);
     }
     if (state->lock_failed) {
         struct coordination retry = state->lock_retry;
