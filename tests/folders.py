@@ -11,6 +11,7 @@ ROOT = Path(__file__).resolve().parent.parent
 
 # Patterns for the names that name_of returns.
 TESTS = {
+    "common/log": "parts/status",
     "common/net": "parts/parte1 parts/machines",
     "common/net/amqp": "net/amqp* parts/broker parts/cluster parts/silent_queues",
     "common/net/faults": "parts/delays",
