@@ -25,8 +25,13 @@
 
 struct server;
 
-/* The functions in which server_replicated.c and server_shared.c differ. The first three exit on errors. */
+/* All that differs between server_replicated.c and server_shared.c. The first three functions exit on errors.
+ */
 struct server_mode {
+    bool needs_servers;       /* without SERVERS, only the default NODE_ID is valid */
+    bool followers_read;      /* a server that does not lead has data, too */
+    bool epochs_name_leaders; /* an epoch names its leader: see EPOCHS_APART */
+
     /* Runs before the log is open. */
     void (*read_settings)(struct server *);
     /* Returns the folder if all servers share it, else NULL. A signal may end it early. */
@@ -40,17 +45,32 @@ struct server_mode {
     void (*hear)(struct server *, const struct coordination_message *, struct coordinations *out);
     /* Returns true if the election or the lease allows a write now. */
     bool (*may_serve)(const struct server *);
-    /* Called before and after a commit. Returns false if this server must not acknowledge its writes. NULL if
-     * no other server writes to its disk. */
+    /* Called before and after a commit. Returns false if this server must not acknowledge its writes. */
     bool (*owns_epoch)(const struct server *);
 
     /* Carry out COORDINATION_LEAD and COORDINATION_STEP_DOWN. */
     void (*lead)(struct server *, int64_t epoch);
     void (*step_down)(struct server *);
+    /* Carries out another action of the election or the lease: a message, or an access to leader.lock. */
+    void (*coordinate)(struct server *, const struct coordination *);
     /* Called after a failed commit. */
     void (*suspend)(struct server *);
     /* Called at shutdown, after a commit. */
     void (*leave)(struct server *, struct coordinations *out);
+
+    /* These concern the peers. On a shared volume a server has none, and they do nothing. */
+
+    /* Carries out an action of the replication that concerns other servers. */
+    void (*do_member_action)(struct server *, const struct replication_action *);
+    /* Does nothing if `to` is not another server. */
+    void (*send_to_peer)(struct server *, unsigned to, struct chat_message *, enum chat_direction);
+    /* Forwards a client's request to the leader. Returns false if none is known. */
+    bool (*forward)(struct server *, const struct text *frames, size_t count);
+    /* Returns the refusal for a client while this server waits for others, or NULL. */
+    const char *(*waiting_reason)(const struct server *);
+    /* Called before a commit, and at the exit: send or drop the messages that are being collected. */
+    void (*send_batches)(struct server *);
+    void (*drop_batches)(struct server *);
 };
 
 extern const struct server_mode server_replicated, server_shared;
@@ -224,30 +244,6 @@ bool server_admit(struct server *server, const struct client_request *request);
 /* Returns the text of `token`, or no text if libjwt fails. */
 struct text server_new_token(struct server *server, struct text user, struct token *token);
 
-/* ---- server_peers.c: only with COORDINATION=bully ---- */
-
-/* Does nothing if `to` is not another server. */
-void server_send_to_peer(struct server *server, unsigned to, struct chat_message *message,
-                         enum chat_direction direction);
-
-void server_send_coordination(struct server *server, unsigned to, const struct coordination_message *message);
-
-/* Forwards a client's request to the elected leader. Returns false if none is known. */
-bool server_forward(struct server *server, const struct text *frames, size_t count);
-
-void server_drop_batches(struct server *server);
-
-/* Sends the batches that need not wait for an acknowledgement. */
-void server_send_batches(struct server *server);
-
-/* ---- server_members.c: only with COORDINATION=bully ---- */
-
-/* Carries out an action of the replication that concerns other servers. */
-void server_do_member_action(struct server *server, const struct replication_action *action);
-
-/* Returns the refusal for a client while this server waits for others, or NULL. */
-const char *server_waiting_reason(const struct server *server);
-
 /* ---- server_broker.c ---- */
 
 /* Reads BROKER and opens the socket, or exits. It does not connect. */
@@ -260,11 +256,6 @@ void server_use_broker(struct server *server, bool is_wanted);
 void server_watch_broker(struct server *server, uint64_t passed_ms);
 
 void server_log_no_broker(struct server *server);
-
-/* ---- server_shared.c: only with COORDINATION=lease ---- */
-
-/* Reads or swaps leader.lock and passes the result to the lease. */
-void server_ask_lock(struct server *server, const struct coordination *action);
 
 /* ---- server_log.c ---- */
 

@@ -276,8 +276,7 @@ bool server_leads(const struct server *server)
 /* Forwards a request to the leader, unless a backup has forwarded it already. */
 static bool forward(struct server *server, const struct client_request *request)
 {
-    return server->replicated != NULL && !request->forwarded &&
-           server_forward(server, request->frames, request->count);
+    return !request->forwarded && server->mode->forward(server, request->frames, request->count);
 }
 
 void server_forward_or_refuse(struct server *server, const struct client_request *request)
@@ -359,7 +358,7 @@ void server_hear_client(struct server *server, const struct text *frames, size_t
         process_follow_client(&server->process, frames[count - 1], &error) != 0) {
         process_discard(&server->process, &error, "a client");
         server_refuse(server, &request, error.text);
-    } else if (server->mode == &server_shared && !server_leads(server)) { /* only the leader has data */
+    } else if (!server->mode->followers_read && !server_leads(server)) {
         server_refuse(server, &request, CHAT_NO_PRIMARY);
     } else if (server_admit(server, &request)) {
         answer_request(server, &request);

@@ -111,7 +111,7 @@ static void send_at_once(struct server *server, unsigned to, struct chat_message
                          enum chat_direction direction)
 {
     message.from = server->self;
-    server_send_to_peer(server, to, &message, direction);
+    server->mode->send_to_peer(server, to, &message, direction);
     server_depends_on(server, CHANGE_NO_SEQ); /* waiting for the disk would widen the bound */
 }
 

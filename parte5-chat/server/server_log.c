@@ -10,14 +10,14 @@
 
 /* ---- epochs ---- */
 
-/* An elected epoch encodes a count and a server (coordination.h): 130 is the term "2/server2". */
+/* An elected epoch encodes a count and a server (coordination.h): 130 is also logged as "2/server2". */
 void server_add_epoch(struct server *server, int64_t epoch)
 {
     struct log *log = &server->process.log;
     int64_t number = epoch % EPOCHS_APART;
 
     log_int(log, "epoch", epoch);
-    if (server->mode == &server_replicated && number >= 1 && number <= server->members.count) {
+    if (server->mode->epochs_name_leaders && number >= 1 && number <= server->members.count) {
         const char *primary = server->members.items[number].name;
         log_string(log, "term", STRING_OF("%" PRId64 "/%s", epoch / EPOCHS_APART, primary));
     }

@@ -96,6 +96,7 @@ void server_drop_batches(struct server *server)
     state->batched = 0;
 }
 
+/* Sends the batches that need not wait for an acknowledgement. */
 void server_send_batches(struct server *server)
 {
     for (unsigned to = 1; to <= server->members.count; to++) {
@@ -146,12 +147,14 @@ void server_send_to_peer(struct server *server, unsigned to, struct chat_message
     server_send(server, route.socket, route.frames, route.count, message, direction);
 }
 
-void server_send_coordination(struct server *server, unsigned to, const struct coordination_message *message)
+void server_send_coordination(struct server *server, const struct coordination *action)
 {
+    const struct coordination_message *message = &action->message;
     struct chat_message wire = message_from_coordination(message, text_of(server->process.id));
 
-    flush_batch(server, to);
-    server_send_to_peer(server, to, &wire, message->type == MESSAGE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
+    flush_batch(server, action->to);
+    server_send_to_peer(server, action->to, &wire,
+                        message->type == MESSAGE_ELECTION_OK ? CHAT_ANSWER : CHAT_REQUEST);
 }
 
 void server_ask_reference(struct server *server, uint64_t now_ms)

@@ -100,6 +100,14 @@ void server_ask_reference(struct server *server, uint64_t now_ms);
 /* Copies the message and sends it after the next commit, possibly in a batch. */
 void server_send_replication(struct server *server, unsigned to, const struct replication_message *message);
 
+/* See struct server_mode. */
+void server_send_coordination(struct server *server, const struct coordination *action);
+void server_send_to_peer(struct server *server, unsigned to, struct chat_message *message,
+                         enum chat_direction direction);
+bool server_forward(struct server *server, const struct text *frames, size_t count);
+void server_send_batches(struct server *server);
+void server_drop_batches(struct server *server);
+
 /* ---- server_links.c ---- */
 
 struct server_route server_route_to(struct server *server, unsigned peer);
@@ -120,6 +128,10 @@ void server_hear_primary(struct server *server, unsigned from);
 
 /* Logs when the primary, a backup or the reference server falls silent. */
 void server_watch_members(struct server *server, uint64_t passed_ms);
+
+/* See struct server_mode. */
+void server_do_member_action(struct server *server, const struct replication_action *action);
+const char *server_waiting_reason(const struct server *server);
 
 /* ---- server_replicated.c ---- */
 

@@ -59,9 +59,10 @@ static void log_failure(struct server *server, const struct error *error)
     }
 }
 
-/* If a renewal fails, the next tick repeats it, which also repairs a damaged file. If another operation
- * fails, the next tick reads the lock to learn the outcome. */
-void server_ask_lock(struct server *server, const struct coordination *action)
+/* Reads or swaps leader.lock, and passes the result to the lease. If a renewal fails, the next tick repeats
+ * it, which also repairs a damaged file. If another operation fails, the next tick reads the lock to learn
+ * the outcome. */
+static void ask_lock(struct server *server, const struct coordination *action)
 {
     struct shared_state *state = server->shared;
     struct coordination_message message = {.type = MESSAGE_LOCK};
@@ -187,7 +188,7 @@ static void tick(struct server *server, uint64_t now_ms, struct coordinations *o
     }
     if (state->lock_failed) {
         struct coordination retry = state->lock_retry;
-        server_ask_lock(server, &retry);
+        ask_lock(server, &retry);
     }
     if (now_ms >= state->next_links_ms && replication_leads(&server->replication) && owns_epoch(server)) {
         update_links(server);
@@ -324,6 +325,42 @@ static void leave(struct server *server, struct coordinations *out)
     lease_leave(&server->shared->lease, clock_boottime_ms(), out);
 }
 
+/* ---- no peers ---- */
+
+static void ignore_action(struct server *server, const struct replication_action *action)
+{
+    (void)server;
+    (void)action;
+}
+
+static void send_nothing(struct server *server, unsigned to, struct chat_message *message,
+                         enum chat_direction direction)
+{
+    (void)server;
+    (void)to;
+    (void)message;
+    (void)direction;
+}
+
+static bool forward_nothing(struct server *server, const struct text *frames, size_t count)
+{
+    (void)server;
+    (void)frames;
+    (void)count;
+    return false;
+}
+
+static const char *never_waits(const struct server *server)
+{
+    (void)server;
+    return NULL;
+}
+
+static void no_batches(struct server *server)
+{
+    (void)server;
+}
+
 const struct server_mode server_shared = {
     .read_settings = read_settings,
     .open_data = server_open_volume,
@@ -335,6 +372,13 @@ const struct server_mode server_shared = {
     .owns_epoch = owns_epoch,
     .lead = lead,
     .step_down = step_down,
+    .coordinate = ask_lock,
     .suspend = suspend,
     .leave = leave,
+    .do_member_action = ignore_action,
+    .send_to_peer = send_nothing,
+    .forward = forward_nothing,
+    .waiting_reason = never_waits,
+    .send_batches = no_batches,
+    .drop_batches = no_batches,
 };

@@ -16,12 +16,12 @@ const struct field chat_fields[FIELD_COUNT] = {
 #undef X
 };
 
-#define BIT(code)    (UINT64_C(1) << FIELD_CODE_##code)
-#define ALWAYS       (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
-#define ALL_ANSWERS  (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
-#define REPLICATION  (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
-#define IDLE         (BIT(STORES_IDLE) | BIT(IDLE_EPOCH) | BIT(IDLE_SEQ) | BIT(IDLE_SET))
-#define WITH_CHANGES (REPLICATION | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
+#define BIT(code)           (UINT64_C(1) << FIELD_CODE_##code)
+#define ALWAYS              (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
+#define ALL_ANSWERS         (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
+#define REPLICATION         (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
+#define IDLE                (BIT(STORES_IDLE) | BIT(IDLE_EPOCH) | BIT(IDLE_SEQ) | BIT(IDLE_SET))
+#define REPLICATION_CHANGES (REPLICATION | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
 /* No receiver acts on a `timestamp`, or on the `coordinator` of an election. A chat without passwords ignores
  * `token` and `password`, and a chat with passwords refuses a request that lacks them. */
@@ -122,15 +122,20 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
                                 .answer_optional = BIT(MESSAGE)};
 
     case SERVICE_REPLICATE_LOGIN:
-        return (struct service){"replicate_login", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_login", .request = REPLICATION_CHANGES,
+                                .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_CHANNEL:
-        return (struct service){"replicate_channel", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_channel", .request = REPLICATION_CHANGES,
+                                .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_PUBLISH:
-        return (struct service){"replicate_publish", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_publish", .request = REPLICATION_CHANGES,
+                                .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_MESSAGE:
-        return (struct service){"replicate_message", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_message", .request = REPLICATION_CHANGES,
+                                .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_CHANGES:
-        return (struct service){"replicate_changes", .request = WITH_CHANGES, .request_optional = BIT(WHOLE)};
+        return (struct service){"replicate_changes", .request = REPLICATION_CHANGES,
+                                .request_optional = BIT(WHOLE)};
     case SERVICE_REPLICATE_ASK:
         return (struct service){"replicate_ask", .request = REPLICATION, .request_optional = IDLE};
     case SERVICE_REPLICATE_ANSWER:

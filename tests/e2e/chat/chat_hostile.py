@@ -28,12 +28,12 @@ def services():
     fields = {
         code: (name, kind) for code, name, kind in re.findall(r'X\((\w+), "(\w+)", FIELD_(\w+),', header)
     }
-    macros = dict(re.findall(r"#define (NOTE\w*)\s+\((.*)\)", source))
+    macros = dict(re.findall(r"#define (REPLICATION\w*)\s+\((.*)\)", source))
     table = {}
 
     for name, sets in re.findall(r'^    \[SERVICE_\w+\] = \{"(\w+)",([^}]*)\}', source, re.M):
         allowed = ",".join(sets.split(",")[:2])
-        while (macro := re.search(r"\bNOTE\w*", allowed)) is not None:
+        while (macro := re.search(r"\bREPLICATION\w*", allowed)) is not None:
             allowed = allowed.replace(macro[0], macros[macro[0]], 1)
         codes = ["TIMESTAMP", "CLOCK", "REQUEST_ID"] + re.findall(r"BIT\((\w+)\)", allowed)
         table[name] = dict(fields[field] for field in codes)

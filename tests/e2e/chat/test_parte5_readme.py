@@ -304,11 +304,11 @@ def with_question_marks(fields):
 
 def test_the_tables_of_messages_are_those_of_the_program():
     table = documented_fields()
-    note = fields_of("REPLICATION")  # the page lists the fields of all notes once
+    common = fields_of("REPLICATION")  # the page lists these fields once
     for service, (required, optional, answered, may_be_answered) in services().items():
         cells = table[service] + [set()]
         if service.startswith("replicate_"):
-            cells, required = [cells[0] - note], required - note
+            cells, required = [cells[0] - common], required - common
         if service in ("publication", "private_message", "servers"):
             cells = cells[1:]  # the first cell names the topic
 
