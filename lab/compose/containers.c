@@ -347,7 +347,7 @@ static void race_two_writes(struct containers *group)
     open_writer(group, WRITE_SECOND,
                 writes_at_each ? target_of(group, tally_last_replica(tally)) : group->targets[0]);
     if (has_nodes && tally->replica_count > 1) {
-        script_race_with_holds(race, "all");
+        script_race_with_holds(race);
         return;
     }
     race->network = race_calm;

@@ -87,6 +87,8 @@ struct part_plan {
     const char *setting;           /* "NAME=value" for all members, or NULL */
     const char *drill_node;        /* the members to kill for "survives a node" */
     const char *drill_coordinator; /* the member to kill for "survives the coordinator", or NULL */
+    const char *write_kind;        /* for NET_HOLD: the messages that bring a write to a replica; NULL: all */
+    const char *leader_side;       /* the members that a demo's partition leaves with the leader, or NULL */
     const char *queue_ending;      /* follows a node's name in the name of its queue */
     struct part_queue queues[4];
     bool is_short;        /* it describes a short program (short_program.h) */

@@ -120,7 +120,10 @@ static void add_command_line(struct buffer *command)
     struct buffer words = {0};
 
     file_read("/proc/self/cmdline", LIST_MAX, &words);
-    for (struct text rest = buffer_text(&words); rest.length > 0;) {
+    struct text rest = buffer_text(&words);
+    /* In a container, the lab's own name is a command of several words. */
+    buffer_add_format(command, "%s ", text_take(&rest, '\0').bytes);
+    while (rest.length > 0) {
         argument_quote(text_take(&rest, '\0').bytes, command);
         buffer_add_char(command, ' ');
     }

@@ -43,12 +43,14 @@ static bool release_in_two_orders(struct race *race)
     return pass_write(race, last, WRITE_SECOND) && pass_write(race, last, WRITE_FIRST);
 }
 
-bool script_race_with_holds(struct race *race, const char *kinds)
+bool script_race_with_holds(struct race *race)
 {
     const struct race_set *sets = race->tally.sets;
     struct faults_file holding = race_holding;
 
-    holding.hold = kinds;
+    if (race->plan->write_kind != NULL) {
+        holding.hold = race->plan->write_kind;
+    }
     if (!race_change_network(race, holding)) {
         return false;
     }

@@ -13,8 +13,8 @@
 #include "lab/plan/run_options.h"
 #include "lab/race/steps.h"
 
-/* `kinds` are the messages that carry a write to a replica, for NET_HOLD. Sets `was_reversed`. */
-bool script_race_with_holds(struct race *race, const char *kinds);
+/* The lab chooses the order at each replica. Sets `was_reversed`. */
+bool script_race_with_holds(struct race *race);
 
 /* The network chooses the order. */
 void script_race_freely(struct race *race);
