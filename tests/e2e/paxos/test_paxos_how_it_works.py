@@ -5,8 +5,8 @@ import sys
 from pathlib import Path
 
 from clone import lab_of_clone
-from experiments import assert_same_experiments, experiments_of, first_missing_line
 from ordem import scratch_folder
+from proposed_bugs import assert_same_experiments, experiments_of, first_missing_line
 from released import lab_in
 from tap import main
 

@@ -11,9 +11,18 @@ import os
 import re
 import sys
 
-from experiments import assert_same_experiments, experiments_of, first_missing_line
 from ordem import ROOT
-from proposed_bugs import CHAT_RULES, EDITS, PAXOS_RULES, READER, broken_source, source_of
+from proposed_bugs import (
+    CHAT_RULES,
+    EDITS,
+    PAXOS_RULES,
+    READER,
+    assert_same_experiments,
+    broken_source,
+    experiments_of,
+    first_missing_line,
+    source_of,
+)
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
