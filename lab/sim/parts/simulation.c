@@ -359,7 +359,8 @@ static void run_chaos(struct try_trial *trial)
 static void heal(void)
 {
     const struct try_result *result = &sim.trial->result;
-    unsigned quiet_ms = sim.no_recovery ? 2 * ROUND_MS : QUIET_MS;
+    bool may_repair = !sim.no_recovery || sim_has(HAS_DATAGRAMS); /* a rule may repeat a lost datagram */
+    unsigned quiet_ms = may_repair ? QUIET_MS : 2 * ROUND_MS;
     unsigned stuck_ms = sim.no_recovery ? QUIET_MS : STUCK_MS;
     uint64_t logged_ms = sim.now_ms;
 

@@ -168,6 +168,29 @@ def test_an_acknowledgement_is_not_a_copy_of_its_command():
     expect_holds({"a.py": python_rule(STOP_AND_WAIT)}, "delivery,no_duplicates", runs=60)
 
 
+REPEATS_LATE = """
+    def init(self, node_id, members):
+        self.seen, self.sent = set(), []
+
+    def submit(self, command):
+        self.sent.append((time.time(), command))
+        yield ordem.send(command)
+
+    def tick(self, now_ms):
+        while self.sent and time.time() - self.sent[0][0] > 3:
+            yield ordem.send(self.sent.pop(0)[1])
+
+    def receive(self, message):
+        if message["message_uuid"] not in self.seen:
+            self.seen.add(message["message_uuid"])
+            yield ordem.deliver(message)
+"""
+
+
+def test_a_rule_has_three_seconds_of_its_own_clock_to_repair_a_loss():
+    expect_holds({"a.py": python_rule(REPEATS_LATE, "import time")}, "delivery", part="parte1", runs=40)
+
+
 def with_padding(size):
     return CHAIN.replace("send(command,", f"send(dict(command, padding={size} * 'x'),")
 
