@@ -213,10 +213,10 @@ class SimulatedMachine:
     START_S = 1_767_225_600
 
     def __init__(self) -> None:
-        import queue  # it and `threading` keep the real clock for their time-outs
         import random
         import uuid
 
+        importlib.import_module("queue")  # it and `threading` keep the real clock for their timeouts
         self.seed = random.seed
         self.follow(INIT)
         replacements: dict[tuple[ModuleType, str], Any] = {
