@@ -31,12 +31,13 @@ def services():
     macros = dict(re.findall(r"#define (REPLICATION\w*)\s+\((.*)\)", source))
     table = {}
 
-    for name, sets in re.findall(r'^    \[SERVICE_\w+\] = \{"(\w+)",([^}]*)\}', source, re.M):
-        allowed = ",".join(sets.split(",")[:2])
+    for name, sets in re.findall(r'return \(struct service\)\{"(\w+)"([^}]*)\}', source):
+        allowed = ",".join(re.findall(r"\.request\w* =([^,]*)", sets))
         while (macro := re.search(r"\bREPLICATION\w*", allowed)) is not None:
             allowed = allowed.replace(macro[0], macros[macro[0]], 1)
         codes = ["TIMESTAMP", "CLOCK", "REQUEST_ID"] + re.findall(r"BIT\((\w+)\)", allowed)
         table[name] = dict(fields[field] for field in codes)
+    assert "publish" in table and "seq" in table["replicate_ping"], table
     return table
 
 
