@@ -61,8 +61,19 @@ void runtime_run(struct runtime *runtime)
     uv_loop_close(&runtime->loop);
 }
 
+/* A closed terminal sends SIGHUP twice. The second must not kill the process before its log is flushed. */
+static void block_hangup(void)
+{
+    sigset_t signals;
+
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGHUP);
+    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+}
+
 void runtime_close(struct runtime *runtime)
 {
+    block_hangup();
     uv_close((uv_handle_t *)&runtime->before_wait, NULL);
     uv_close((uv_handle_t *)&runtime->tick, NULL);
     for (size_t i = 0; i < COUNT_OF(stop_signals); i++) {
