@@ -79,4 +79,5 @@ void runtime_close(struct runtime *runtime)
     for (size_t i = 0; i < COUNT_OF(stop_signals); i++) {
         uv_close((uv_handle_t *)&runtime->signals[i], NULL);
     }
+    signal(SIGHUP, SIG_IGN); /* for the threads of libraries, which may not block it */
 }

@@ -203,6 +203,7 @@ def closed_terminal(shell):
     log = shell.folder / "log.jsonl"
     shell.start(f"LOG_FILE={log} {{}}")
     shell.read(shell.tested.greeting)
+    shell.ask()
     shell.hang_up()
     shell.await_end()
     assert len(read_log(log, "stop")) == len(read_log(log, "start")), shell.file("log.jsonl")
