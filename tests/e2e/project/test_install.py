@@ -86,6 +86,9 @@ def check_use(programs):
         assert status == 0 and "✓ order" in output, output
         assert "/lib/ordem/paxos/short.c" in output, output
 
+        status, output = as_user(folder, f"{programs}/lab", "run", "paxos", "--short", "--ops", "3")
+        assert status == 0 and "paxos, short.c: " in output, output
+
         status, output = as_user(folder, f"{programs}/lab", "try", "parte3", PATH=folder)
         found = (status, output)
         assert found == (2, "lab: there is no C compiler here: sudo apt install gcc libc6-dev\n"), output
@@ -108,6 +111,8 @@ def check_edits_in_an_earlier_clone(programs):
         for task, words in (("parte3 --short", "#error"), ("parte3", "#error"), ("paxos", "with --rule")):
             status, output = as_user(folder, f"{programs}/lab", "try", *task.split())
             assert status == 2 and words in output, output
+        status, output = as_user(folder, f"{programs}/lab", "run", "parte3", "--short")
+        assert status == 2 and "#error" in output, output
 
 
 def check_tutorial(programs):
@@ -180,13 +185,16 @@ def long_the_tutorial_on_rules_works_with_an_installed_lab():
 def test_a_student_uses_a_clone_that_she_can_only_read():
     if os.geteuid() != 0 or as_user("/", "test", "-x", f"{ROOT}/build/lab")[0] != 0:
         raise Skip("needs root, and a clone that another user can read")
-    make("build/libshort-engine.a", "build/libtry-parte3.a")
+    make("build/libshort-engine.a", "build/libtry-parte3.a", "build/short-network.o")
     short = f"{ROOT}/build/lab", "try", "parte3", "--short", "--level", "order"
     with user_folder() as folder:
         status, output = as_user(folder, *short, TRY_RUNS="5", HOME=folder)
         assert status == 0 and f"{ROOT}/parte3-sequencer/short.c" in output, output
         status, output = as_user(folder, *short[:3], TRY_RUNS="5", HOME=folder)
         assert status == 0, output
+        shutil.copy(f"{ROOT}/paxos/short.c", f"{folder}/mine.c")
+        status, output = as_user(folder, short[0], "run", "paxos", "--rule", "mine.c", "--ops", "3")
+        assert status == 0 and "paxos, mine.c: " in output, output
         status, output = as_user(folder, *short, TRY_MAKE="false")
         assert status == 2 and "is read-only" in output, output
         os.chmod(f"{folder}/runs", 0o555)
