@@ -24,8 +24,8 @@ const char *short_model_of(const char *part);
 /* ERROR_CONFIG if this short program needs the network of another part. */
 int short_source_check(const char *path, const char *part, struct error *error);
 
-/* ERROR_CONFIG, with the command that tries it, if this value of --program names a short program or its
- * source. */
-int short_program_refuse(const char *command, const char *part, struct error *error);
+/* ERROR_CONFIG, with the `lab_command` ("run" or "try") that takes it, if this value of --program names a
+ * short program or its source. */
+int short_program_refuse(const char *command, const char *lab_command, const char *part, struct error *error);
 
 #endif
