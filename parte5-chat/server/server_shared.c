@@ -47,6 +47,9 @@ static void log_problem(struct server *server, const char *state, const char *re
         if (count > 0) {
             log_int(&server->process.log, "count", (int64_t)count);
         }
+        if (count > 0 || !log_condition_changes(&server->shared->problem, reason)) {
+            log_mark_repeat(&server->process.log);
+        }
         log_end(&server->process.log);
     }
 }
@@ -75,6 +78,9 @@ static void ask_lock(struct server *server, const struct coordination *action)
         code = lock_file_read(&state->lock, &message.lock, &error);
     } else {
         code = lock_file_swap(&state->lock, &action->found, &action->wanted, &message.lock, &error);
+    }
+    if (code == 0 && state->lock_failed) {
+        log_condition_end(&server->process.log, &state->problem, "connect", "leader.lock can be used again");
     }
     state->lock_failed = code != 0;
     if (code != 0) {

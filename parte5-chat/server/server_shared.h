@@ -46,6 +46,7 @@ struct shared_state {
     bool lock_failed;               /* the last operation on leader.lock failed */
     struct coordination lock_retry; /* the operation to try after a failure */
     struct log_limit lock_failures;
+    struct log_condition problem; /* the last failure of the volume */
 };
 
 /* ---- server_volume.c ---- */

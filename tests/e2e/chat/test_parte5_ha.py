@@ -584,6 +584,12 @@ def test_servers_wait_while_their_volume_is_unmounted():
         chat.mount(disk)
         publish_many(client, 2, 2)
         assert chat.posts() == ["0", "1", "2", "3"]
+        wait_until(
+            lambda: all(
+                logged(server, "connect", message="leader.lock can be used again") for server in servers
+            ),
+            "all servers to log the end",
+        )
         assert os.listdir(empty) == [] and os.listdir(other) == [f"volume-{ID}"]
         chat.start_server(4, SERVERS="", VOLUME_ID=volume_id)
 

@@ -164,7 +164,7 @@ def chat_members(group, coordination):
     return members | {name: ("parte5", "server", {"NODE_ID": name}) for name in ("server1", "server2")}
 
 
-# The members of each system, and the last sentences of a group in which all have found each other.
+# The members of each system, and the sentences that show that it has started.
 SYSTEMS = {
     "parte2": (lambda group: store_members(group, "parte2", node1="node"), {}),
     "parte3": (lambda group: store_members(group, "parte3", sequencer="sequencer", node1="node"), {}),
@@ -269,8 +269,8 @@ class Group:
 
 
 def let_members_meet(group, system):
-    """A member that no peer has reached would be awaited, and not lost. No line tells of a quiet first contact,
-    so this waits until the regular messages of a few seconds must have been exchanged."""
+    """A member that no peer has reached would be awaited, and not lost. A first contact in good time is not
+    logged, so the members get a moment to exchange their regular messages."""
     for name in group.members:
         group.wait_for(name, "ready|numbers the commands*")
     for pattern, sentence in SYSTEMS[system][1].items():
