@@ -27,10 +27,11 @@ static const struct story *story_of(const struct sides *sides, enum side_stage s
     return &stories[stage == SIDE_RACE ? EXPERIMENT_RACE : sides->experiment];
 }
 
-/* The words that explain a part do not fit another rule, or another result. */
+/* The words that explain Parte 1 or Parte 2 do not fit another rule, or another result. In the other parts,
+ * the logs choose the words. */
 static bool fits_story(const struct side *side)
 {
-    return !run_has_own_rule(&side->run) && !side_is_unexpected(side);
+    return side->plan->agrees || (!run_has_own_rule(&side->run) && !side_is_unexpected(side));
 }
 
 static bool shows_own_rule(const struct sides *sides)
