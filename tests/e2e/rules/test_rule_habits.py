@@ -75,7 +75,7 @@ SENDS_ALL_KINDS = """
 
 
 def test_each_field_arrives_unchanged():
-    status, answer = try_files({"a.py": python_rule(SENDS_ALL_KINDS, FIELDS)}, runs=0)
+    status, answer = try_files({"a.py": python_rule(SENDS_ALL_KINDS, FIELDS)}, runs=3)
     assert status == 0 and answer["guarantees"]["delivery"]["held"] > 0, answer
 
 
