@@ -54,19 +54,20 @@ struct part_queue {
 
 struct part_plan {
     const char *name;
-    const char *folder;       /* of its order.c; NULL if it has none */
-    const char *next;         /* the part that a student runs after it, or NULL */
-    const char *title;        /* in the demo; NULL if the demo leaves the part out */
-    const char *heading;      /* the title in one word */
-    const char *route;        /* of a write, with an arrow for each link; a part with a title has one */
-    unsigned abilities;       /* of a part with an order.c: its line in abilities.h */
-    unsigned keeps;           /* its promises, as bits: 1 << PROMISE_… */
-    unsigned breaks;          /* the guarantees that runs violate */
-    unsigned must_break;      /* those of `breaks` without whose violation `lab demo` fails */
-    unsigned keeps_with_wait; /* those of `breaks` that it keeps if all clients use --wait */
-    const char *program;      /* NULL: the same as `name` */
+    const char *folder;  /* of its order.c; NULL if it has none */
+    const char *next;    /* the part that a student runs after it, or NULL */
+    const char *title;   /* in the demo; NULL if the demo leaves the part out */
+    const char *heading; /* the title in one word */
+    const char *route;   /* of a write, with an arrow for each link; a part with a title has one */
+    const char *program; /* NULL: the same as `name` */
     const char *first_role, *other_role; /* of node1 and of the other nodes; NULL: "node" */
+    unsigned abilities;                  /* of a part with an order.c: its line in abilities.h */
+    unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
+    unsigned breaks;                     /* the guarantees that runs violate */
+    unsigned must_break;                 /* those of `breaks` without whose violation `lab demo` fails */
+    unsigned keeps_with_wait;            /* those of `breaks` that it keeps if all clients use --wait */
     unsigned kinds;                      /* its members, as bits: 1 << MEMBER_… */
+    unsigned named_roles; /* the kinds whose first argument is the member's name, such as node2; as bits */
     enum part_users users;
     enum member_kind elects;  /* the members that elect a leader */
     enum member_kind applies; /* the replicas */
@@ -75,6 +76,7 @@ struct part_plan {
     bool agrees;              /* replicas catch up after any failure */
     bool has_broker;          /* needs RabbitMQ */
     bool first_takes_sets;    /* only node1 accepts SET */
+    bool is_short;            /* it describes a short program (short_program.h) */
     unsigned reconnect_ms;    /* the longest time until peers call a restarted member again */
     struct {
         unsigned operations, rate;
@@ -91,8 +93,6 @@ struct part_plan {
     const char *leader_side;       /* the members that a demo's partition leaves with the leader, or NULL */
     const char *queue_ending;      /* follows a node's name in the name of its queue */
     struct part_queue queues[4];
-    bool is_short;        /* it describes a short program (short_program.h) */
-    unsigned named_roles; /* the kinds whose first argument is the member's name, such as node2; as bits */
 };
 
 struct part_member {

@@ -2,6 +2,9 @@
 
 #include "common/base/words.h"
 
+/* A story's texts are formats, which may leave out their last argument. msgfmt checks their translations. */
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+
 const struct story stories[EXPERIMENT_COUNT] = {
     [EXPERIMENT_RACE] = {.success = N_("the replicas agree"),
                          .failure = N_("the replicas differ"),
