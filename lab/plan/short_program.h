@@ -1,5 +1,4 @@
-/* What the lab knows of the short programs (docs/short.md): their processes, and how to recognise their
- * files. */
+/* Describes the processes of the short programs (docs/short.md), and recognises their files. */
 #ifndef ORDEM_SHORT_PROGRAM_H
 #define ORDEM_SHORT_PROGRAM_H
 

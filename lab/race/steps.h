@@ -19,7 +19,7 @@
 
 struct race;
 
-/* What a race needs from its group. */
+/* The operations that a group implements for a race. */
 struct race_group {
     /* Runs the loop for a moment, passes each new log line to race_read_log_line, and sets `now_ms` and
      * `is_stalled`. Returns false after an interrupt or an error. */
@@ -56,7 +56,7 @@ struct race {
     bool was_reversed; /* the last replica received the racing writes in the opposite order */
     bool was_too_slow; /* the machine delayed the members until the lab gave up */
 
-    /* What the logs have shown of the rule, in parts 1 and 2. */
+    /* Properties of the rule in parts 1 and 2. race_read_log_line finds them in the logs. */
 
     bool is_indirect; /* it does not broadcast each write at once */
     bool uses_timer;

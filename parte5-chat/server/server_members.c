@@ -21,7 +21,7 @@ void server_hear_primary(struct server *server, unsigned from)
 }
 
 /* The primary drops a backup only when a write waits for it, and then logs that. In an idle chat, this
- * function tells of the silence. */
+ * function logs that a backup is silent. */
 static void watch_backup(struct server *server, unsigned peer, uint64_t passed_ms)
 {
     struct server_link *link = &server->replicated->links[peer];

@@ -180,11 +180,12 @@ static void log_silent_acceptors(struct proposer_process *proposer)
     explain_acceptors(proposer, &why);
     bool has_majority =
         rule->options.acceptors - members_count(failing) >= members_majority(rule->options.acceptors);
-    log_condition_say(&proposer->process.log, &proposer->status.silent_acceptors,
-                      has_served ? LOG_WARNING : LOG_INFO, has_served ? "disconnect" : "connect", "%s: %s",
-                      has_majority ? N_("cannot lead yet")
-                                   : N_("cannot lead without a majority of the acceptors"),
-                      why.text);
+    enum log_level level = has_served ? LOG_WARNING : LOG_INFO;
+    const char *event = has_served ? "disconnect" : "connect";
+    const char *obstacle =
+        has_majority ? N_("cannot lead yet") : N_("cannot lead without a majority of the acceptors");
+    log_condition_say(&proposer->process.log, &proposer->status.silent_acceptors, level, event, "%s: %s",
+                      obstacle, why.text);
 }
 
 /* Only a leader calls the learners. */
