@@ -16,6 +16,18 @@ void buffer_grow(struct buffer *buffer, size_t more)
     buffer->bytes = memory_grow(buffer->bytes, &buffer->capacity, buffer->length + more, 1);
 }
 
+void buffer_add_utf8(struct buffer *buffer, uint32_t code_point)
+{
+    static const unsigned char first_bits[] = {0x00, 0xC0, 0xE0, 0xF0};
+    /* The bytes after the first, with 6 bits each. */
+    int following = (code_point >= 0x80) + (code_point >= 0x800) + (code_point >= 0x10000);
+
+    buffer_add_char(buffer, (char)(first_bits[following] | code_point >> 6 * following));
+    while (following-- > 0) {
+        buffer_add_char(buffer, (char)(0x80 | (code_point >> 6 * following & 0x3F)));
+    }
+}
+
 void buffer_add_int(struct buffer *buffer, int64_t number)
 {
     char digits[20];

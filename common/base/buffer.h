@@ -73,6 +73,7 @@ static inline char *buffer_string(struct buffer *buffer)
     return buffer->bytes;
 }
 
+void buffer_add_utf8(struct buffer *buffer, uint32_t code_point);
 void buffer_add_int(struct buffer *buffer, int64_t number);
 void buffer_add_format(struct buffer *buffer, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void buffer_add_list(struct buffer *buffer, const char *format, va_list arguments)

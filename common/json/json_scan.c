@@ -304,18 +304,6 @@ bool json_scan_skip(struct json_scan *scan, struct text *value)
 
 /* ---- decoding strings ---- */
 
-/* Appends a code point as UTF-8. */
-static void add_character(struct buffer *out, unsigned point)
-{
-    static const unsigned first_bits[] = {0x00, 0xC0, 0xE0, 0xF0};
-    int following = (point >= 0x80) + (point >= 0x800) + (point >= 0x10000); /* bytes of 6 bits each */
-
-    buffer_add_char(out, (char)(first_bits[following] | point >> 6 * following));
-    while (following-- > 0) {
-        buffer_add_char(out, (char)(0x80 | (point >> 6 * following & 0x3F)));
-    }
-}
-
 /* Decodes the digits after \u. */
 static void decode_unit(struct json_scan *scan, struct buffer *out)
 {
@@ -328,7 +316,7 @@ static void decode_unit(struct json_scan *scan, struct buffer *out)
         read_hex(scan, &low);
         point = 0x10000 + ((point - 0xD800) << 10) + (low - 0xDC00);
     }
-    add_character(out, point);
+    buffer_add_utf8(out, point);
 }
 
 void json_scan_decode(struct text written, struct buffer *out)

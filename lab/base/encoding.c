@@ -2,6 +2,7 @@
 #include "lab/base/encoding.h"
 
 #include "common/base/min_max.h"
+#include "common/base/typed.h"
 #include "common/system/file.h"
 
 #include <errno.h>
@@ -10,17 +11,6 @@
 #define SAMPLE   4096 /* bytes that are examined to detect UTF-16 */
 
 #define BYTE_ORDER_MARK 0xFEFF
-
-static void add_character(struct buffer *out, uint32_t code)
-{
-    static const unsigned char first_bits[] = {0x00, 0xC0, 0xE0, 0xF0};
-    int following = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-    buffer_add_char(out, (char)(first_bits[following] | code >> 6 * following));
-    while (following-- > 0) {
-        buffer_add_char(out, (char)(0x80 | (code >> 6 * following & 0x3F)));
-    }
-}
 
 /* ---- CP1252 ---- */
 
@@ -103,7 +93,7 @@ void utf16_convert(struct text *rest, enum byte_order order, struct buffer *out)
 
     for (struct text ahead = *rest; take_character(&ahead, order, &code); *rest = ahead) {
         if (code != 0 && code != BYTE_ORDER_MARK) {
-            add_character(out, code);
+            buffer_add_utf8(out, code);
         }
     }
 }
@@ -133,7 +123,7 @@ char *utf8_from(struct text bytes)
         buffer_add_string(&out, rest.length > 0 ? "?" : ""); /* for all after an invalid character */
         return buffer_string(&out);
     }
-    text_skip(&rest, "\xEF\xBB\xBF");
+    rest = typed_without_mark(rest);
     while (rest.length > 0) {
         unsigned char first = (unsigned char)rest.bytes[0];
         struct text character = {rest.bytes, sequence_length(first)};
@@ -143,7 +133,7 @@ char *utf8_from(struct text bytes)
             buffer_add_text(&out, character);
         } else {
             character.length = 1;
-            add_character(&out, cp1252_code(first));
+            buffer_add_utf8(&out, cp1252_code(first));
         }
         rest = (struct text){rest.bytes + character.length, rest.length - character.length};
     }

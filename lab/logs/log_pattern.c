@@ -1,5 +1,6 @@
 #include "lab/logs/log_pattern.h"
 
+#include "common/base/typed.h"
 #include "common/base/words.h"
 #include "common/memory.h"
 
@@ -77,7 +78,7 @@ static int read_patterns(struct log_patterns *patterns, const char *path, struct
         return error_set_errno(error, ERROR_FILE, errno, "--lines: %s", path);
     }
     while (code == 0 && (length = getline(&line, &capacity, file)) > 0) {
-        struct text pattern = text_trim(log_skip_mark((struct text){line, (size_t)length}));
+        struct text pattern = text_trim(typed_without_mark((struct text){line, (size_t)length}));
         if (pattern.length > 0 && pattern.bytes[0] != '#') {
             code = add_pattern(patterns, pattern.bytes, pattern.length, error);
         }

@@ -1,5 +1,6 @@
 /* Converts JSON that is not one object on each line: arrays, objects that span lines, and the entries in
  * which the journal and Docker store a line. */
+#include "common/base/typed.h"
 #include "common/json/json_scan.h"
 #include "lab/logs/log_record.h"
 #include "lab/logs/log_rewrite.h"
@@ -144,7 +145,7 @@ static bool is_envelope(struct text line)
 
 bool log_holds_values(struct text start)
 {
-    struct text rest = text_trim(log_skip_mark(start));
+    struct text rest = text_trim(typed_without_mark(start));
 
     if (text_skip(&rest, "[")) {
         rest = text_trim(rest);
