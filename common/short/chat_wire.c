@@ -455,7 +455,7 @@ static bool take_message(void *socket, struct message *message)
     if (is_request) {
         is_request_json = is_json;
     } else if (message->problem != NULL) {
-        printf(_("A message was ignored: %s\n"), message->problem);
+        network_report_invalid(message->problem);
         return false;
     }
     return true;

@@ -8,6 +8,11 @@
 /* Each compiled short program contains this text. The lab then does not mistake it for a rule. */
 #define SHORT_PROGRAM_MARK "a short program of Ordem"
 
+/* A node prints these when it drops a message before any handler has seen it. `lab try` shows such
+ * lines in its stories. */
+#define WARNING_INVALID_MESSAGE _("A message was ignored: %s\n")
+#define WARNING_NO_LISTENER     _("The control message %s was ignored: no control_listen was called.\n")
+
 struct lab_network {
     /* Logs the start of this process. */
     void (*start)(const char *name, const char *role);

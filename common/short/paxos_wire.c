@@ -141,7 +141,7 @@ static void on_bytes(const char *bytes, size_t length)
     raise_limit();
     const char *problem = decode(json, &message);
     if (problem != NULL) {
-        printf(_("A message was ignored: %s\n"), problem);
+        network_report_invalid(problem);
         cJSON_Delete(json);
         return;
     }

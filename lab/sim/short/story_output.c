@@ -1,6 +1,7 @@
 /* Adds to a story what a process has printed: its warnings, its last words, and the line of its crash. */
 #include "lab/sim/short/world.h"
 
+#include "common/short/lab_network.h"
 #include "lab/sim/harness/crash_report.h"
 
 #include <signal.h>
@@ -19,8 +20,7 @@ static bool has_format(struct text line, const char *format)
 /* The shared code has dropped a message, so the student's handler never saw it. */
 static bool is_warning(struct text line)
 {
-    return has_format(line, _("A message was ignored: %s\n")) ||
-           has_format(line, _("The control message %s was ignored: no control_listen was called.\n"));
+    return has_format(line, WARNING_INVALID_MESSAGE) || has_format(line, WARNING_NO_LISTENER);
 }
 
 /* Most lines appear only in the list of all steps. */
