@@ -63,6 +63,19 @@ def wait_for_idle_set(chat, number, names):
     wait_until(lambda: path.exists() and json.loads(path.read_text())["body"] == names, names)
 
 
+def rejoin_idle_set(chat, client, number, names):
+    """Starts a server, and waits until it can take over. It stores the idle set first, and learns from a
+    later ping that it is in sync. Only then does it answer reads itself, rather than forward them."""
+    chat.start_server(number, LOG_LEVEL="debug")
+    wait_for_idle_set(chat, number, names)
+
+    def answers_a_read():
+        client.ask("users")
+        return any(event["service"] == "users" for event in chat.servers[number].events("send"))
+
+    wait_until(answers_a_read, f"a read that server{number} answers")
+
+
 def test_a_survivor_that_restarts_leads_again_alone():
     with Chat(2) as chat, chat.client() as client:
         create_ana_and_geral(client)
@@ -82,8 +95,7 @@ def test_a_backup_that_has_returned_takes_over_and_the_others_then_wait_for_it()
         post(client, "first")
         chat.kill(1)
         wait_for_idle_set(chat, 2, "server2")
-        chat.start_server(3)
-        wait_for_idle_set(chat, 3, "server2,server3")
+        rejoin_idle_set(chat, client, 3, "server2,server3")
         chat.servers[2].kill()
         post(client, "second")
 
@@ -104,8 +116,7 @@ def test_the_advice_for_a_damaged_idle_set_loses_no_post():
         post(client, "alone")  # the log of server2 now names only server2
         restart(chat, 2)
         wait_for_idle_set(chat, 2, "server2")
-        chat.start_server(3)
-        wait_for_idle_set(chat, 3, "server2,server3")
+        rejoin_idle_set(chat, client, 3, "server2,server3")
         chat.servers[2].kill()
         post(client, "second")
         chat.servers[3].kill()
