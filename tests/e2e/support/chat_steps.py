@@ -15,6 +15,8 @@ def create_at_once(chat):
         with chat.client() as client:
             answers.append(client.ask("channel", channel="geral"))
 
+    with chat.client() as client:  # before its first OK, the primary tells the backups that they are in sync
+        assert client.ask("login", user="ana")["status"] == "sucesso"
     creators = [threading.Thread(target=create) for _ in range(20)]
     for creator in creators:
         creator.start()
