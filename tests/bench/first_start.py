@@ -111,11 +111,19 @@ def measure_other_images(_: int) -> list[Row]:
     return rows
 
 
+def first_demo(checkout: str) -> float:
+    """The lab keeps one RabbitMQ running for each cache folder. So each demo gets a new folder, and has to
+    start its own broker."""
+    with fresh_copy(checkout) as top:
+        own_cache = ["env", f"XDG_CACHE_HOME={top}/cache"]
+        try:
+            return seconds_of(top, *own_cache, "make", "demo")
+        finally:
+            subprocess.run([*own_cache, "build/lab", "broker", "--stop"], cwd=top, capture_output=True)
+
+
 def measure_first_demo(_: int) -> list[Row]:
-    seconds = []
-    for checkout in CHECKOUTS:
-        with fresh_copy(checkout) as top:
-            seconds.append([seconds_of(top, "make", "demo")])
+    seconds = [[first_demo(checkout)] for checkout in CHECKOUTS]
     return [row("first-demo", "from a clone to the table of make demo", seconds)]
 
 
