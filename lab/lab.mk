@@ -24,10 +24,10 @@ lab_sources := $(filter-out $(core_sources) lab/seam/%,$(call sources_in,lab))
 lab_sources += $(wildcard lab/live/scene/*.c lab/rule/builder/*.c lab/sim/try/*.c)
 lab_library := $(OUT)/liblab.a
 
-# The commands and screens mostly wait for other processes. Without optimisation they compile in half the time,
-# which shortens the first `make demo`.
-waiting_sources := $(wildcard lab/*.c) $(call sources_in,$(addprefix lab/,compose demo live options play race))
-$(call objects,$(waiting_sources)): CFLAGS += -O0
+# The commands and screens do little for each log line. Without optimisation they compile in half the time, which
+# shortens the first `make demo`.
+screen_folders := compose demo diagram html live options plan play race report rule/builder short sim/try
+$(call objects,$(wildcard lab/*.c) $(call sources_in,$(screen_folders:%=lab/%))): CFLAGS += -O0
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.
 chat_sources := $(wildcard $(addprefix parte5-chat/,rules/*.c wire/*.c secrets/*.c))
