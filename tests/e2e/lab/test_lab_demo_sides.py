@@ -42,12 +42,12 @@ def halves(screen):
     ]
 
 
-def show(*parts, **settings):
+def show(*parts, options=(), **settings):
     """Returns the screen of a demo that goes as expected, and fits 80 x 24 with the shell's prompt."""
     if "AMQP_URL" not in settings:
         settings["AMQP_URL"] = shared_broker().url
     with scratch_folder() as folder:
-        status, out, err = lab("demo", *parts, "--out", folder, **settings)
+        status, out, err = lab("demo", *parts, *options, "--out", folder, **settings)
         assert status == 0, out + err
         assert Path(folder, "report.html").read_text().count('-0">') == len(parts), "a run for each part"
     lines = out.replace(folder, "").replace(program("lab"), "build/lab").splitlines()  # as a user types it
@@ -80,7 +80,7 @@ def test_the_sequencer_makes_the_replicas_agree():
 def long_the_readme_shows_the_real_screen():
     for page, language in (("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8")):
         shown = re.search(r"```text\n(.*?)```", Path(ROOT, page).read_text(encoding="utf-8"), re.S)[1]
-        screen = show("parte2", "parte3", LANG=language, LC_ALL=language)
+        screen = show("parte2", "parte3", options=["--short"], LANG=language, LC_ALL=language)
         assert screen.startswith(shown), screen
 
 

@@ -285,7 +285,7 @@ def long_the_experiment_of_paxos_is_a_duel():
     output = type_experiment("paxos", TIMEOUT_MS="2000")
     duel, end = output[output.index("In transit") :].rsplit("In transit", 1)
     assert len(set(re.findall(r"(proposer-\d) elect", duel))) == 2 and "deliver" not in duel, output
-    assert_in_order(duel, "prepare ballot=", "promised ballot=", "elect +ballot=")
+    assert_in_order(duel, "prepare tries to lead ballot=", "promised ballot=", r"elect +leads: [^\n]*ballot=")
     assert_in_order(end, "refuse +a ballot below")
     assert_in_order(end, 'deliver SET x = "1"', r"\(✓\) total order")
     assert "✗" not in end, output
