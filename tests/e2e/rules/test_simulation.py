@@ -22,7 +22,7 @@ ANOTHER_RAN = "is_contradicted || recovery->rule->next_seq - 1 > recovery->known
 # Each bug replaces one text in the part's sources by another. White space is ignored.
 BUGS = {
     PARTE2: {
-        "applies repeated commands": ["recent_find(&replica->applied, message->message_uuid, NULL)", "false"],
+        "applies repeated commands": ["replica_is_repeat(replica, message)", "false"],
     },
     PARTE3: {
         "ignores gaps": ["actions_add(out, ACTION_RECOVER, NULL);", ""],
@@ -164,6 +164,13 @@ def long_the_real_programs_survive_all_faults():
     expect_correct([0], [PARTE2])
     expect_correct([4], [PARTE3])  # in one run, a client gets its answer only after a time-out
     expect_correct([70], [PARTE4])  # in one run, the follower is disconnected when the second leader leaves
+
+
+# Tier: edit
+def test_each_bug_changes_one_file_of_its_part():
+    for folder, bugs in (*BUGS.items(), *BUGS_AT_LIMITS.items()):
+        for old, new in bugs.values():
+            with_bug(folder, old, new)  # it asserts that exactly one file has the old text
 
 
 def long_every_seed_accepts_the_real_programs_and_finds_each_bug():
