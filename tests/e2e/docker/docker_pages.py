@@ -137,7 +137,8 @@ class Student:
             return False
         terminal.type("SET typed 1")
         terminal.type("GET typed")
-        has_answer = eventually(lambda: re.search("^typed = ", terminal.text(), re.M))
+        # Under `lab play --short`, each line begins with the name of its process.
+        has_answer = eventually(lambda: re.search("^(node1 +)?typed = ", terminal.text(), re.M))
         terminal.type("EXIT")
         return has_answer and terminal.ends() == 0
 
