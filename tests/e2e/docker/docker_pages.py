@@ -190,6 +190,8 @@ class Student:
         if line.startswith("cd "):
             self.change_folder(self.folder / line.removeprefix("cd "))
             return
+        if line.startswith("git "):  # the clone belongs to another user
+            line = line.replace("git ", "git -c 'safe.directory=*' ", 1)
         if line.endswith("run --rm shell"):
             self.open_shell(line)
             return
