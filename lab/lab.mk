@@ -25,9 +25,11 @@ lab_sources += $(wildcard lab/live/scene/*.c lab/rule/builder/*.c lab/sim/try/*.
 lab_library := $(OUT)/liblab.a
 
 # The commands and screens do little for each log line. Without optimisation they compile in half the time, which
-# shortens the first `make demo`. A build with sanitizers keeps its own level.
+# shortens the first `make demo`. Only the default flags are changed, and not those of a packager or a sanitizer.
 screen_folders := compose demo diagram html live options plan play race report rule/builder short sim/try
-$(call objects,$(wildcard lab/*.c) $(call sources_in,$(screen_folders:%=lab/%))): CFLAGS += $(if $(SANITIZE),,-O0)
+ifeq ($(chosen_CFLAGS),-g -O2)
+$(call objects,$(wildcard lab/*.c) $(call sources_in,$(screen_folders:%=lab/%))): CFLAGS += -O0
+endif
 
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.
 chat_sources := $(wildcard $(addprefix parte5-chat/,rules/*.c wire/*.c secrets/*.c))
