@@ -14,7 +14,7 @@ import zipfile
 
 from files import read, write
 from grading import need_sandbox, table, zipped
-from ordem import ROOT, lab, program
+from ordem import BUILD, ROOT, lab, program
 from repository_copy import copied_repository, type_in
 from tap import main
 
@@ -130,6 +130,28 @@ def check_classroom(classroom, solution):
     assert "8 of 8 points" in shell(classroom, step)
     write(classroom, "order.c", "wrong")
     assert "order.c:1" in shell(classroom, f"! {step}")
+
+
+def setting_of_the_grader(folder, expression):
+    """Expands an expression of make in the grader's Makefile, and returns its words."""
+    make = f"make -s -f course/grade/handout/templates/autograde.mk.in OUT={folder}/build"
+    return shell(ROOT, f"{make} --eval 'show: ; @echo {expression}' show", MAKEFLAGS="").split()
+
+
+def test_the_grader_links_with_the_sources_that_it_lists():
+    """The list becomes stale when code moves. To be quick, this test links the built objects."""
+    with tempfile.TemporaryDirectory() as folder:
+        sources = setting_of_the_grader(folder, "$(lab_sources) $(filter lab/%,$(page_sources))")
+        objects = " ".join(f"obj/{os.path.splitext(source)[0]}.o" for source in sources)
+        shell(BUILD, f"ar rc {folder}/liblab.a {objects}")
+
+        start = write(folder, "main.c", "int main(void) { return 0; }")
+        archives = f"libcourse.a {folder}/liblab.a libcore.a"
+        libraries = " ".join(setting_of_the_grader(folder, "$(library_libs)"))
+        shell(
+            BUILD,
+            f"cc -o {folder}/grader {start} -Wl,--require-defined=grade_command {archives} {libraries} -lm",
+        )
 
 
 def long_a_teachers_copy_of_the_rule_is_not_handed_out():
