@@ -24,13 +24,6 @@ lab_sources := $(filter-out $(core_sources) lab/seam/%,$(call sources_in,lab))
 lab_sources += $(wildcard lab/live/scene/*.c lab/rule/builder/*.c lab/sim/try/*.c)
 lab_library := $(OUT)/liblab.a
 
-# The commands and screens do little for each log line. Without optimisation they compile in half the time, which
-# shortens the first `make demo`. Only the default flags are changed, and not those of a packager or a sanitizer.
-screen_folders := compose demo diagram html live options plan play race report rule/builder short sim/try
-ifeq ($(chosen_CFLAGS),-g -O2)
-$(call objects,$(wildcard lab/*.c) $(call sources_in,$(screen_folders:%=lab/%))): CFLAGS += -O0
-endif
-
 # The code of the chat that needs no network. The lab's clients use it to speak the chat's protocol.
 chat_sources := $(wildcard $(addprefix parte5-chat/,rules/*.c wire/*.c secrets/*.c))
 chat_objects := $(call objects,$(chat_sources))
