@@ -84,6 +84,7 @@ void replica_send(struct udp_replica *replica, struct message *message)
 
     if (message_check_receiver(message, replica->members, replica->member_count, &error) != 0) {
         log_say(&replica->log, LOG_ERROR, "discard", "not sent: %s", error.text);
+        trigger_log_unsent(&replica->log, message);
         return;
     }
     buffer_clear(&replica->encoded);
@@ -92,6 +93,7 @@ void replica_send(struct udp_replica *replica, struct message *message)
         log_say(&replica->log, LOG_ERROR, "discard",
                 "not sent: %zu bytes long, but at most %d fit one datagram", replica->encoded.length,
                 MESSAGE_DATAGRAM_MAX);
+        trigger_log_unsent(&replica->log, message);
         return;
     }
     event_send(&replica->log, &sent); /* before sending, so that no delivery is logged earlier */

@@ -115,10 +115,12 @@ void replica_send(struct replica *replica, struct message *message, const char *
     if (is_ordered && (request == NULL || is_unicast)) {
         log_say(&replica->shell.log, LOG_ERROR, "discard",
                 "not sent: only in parts 1 and 2 may a rule send its own messages");
+        trigger_log_unsent(&replica->shell.log, message);
         return;
     }
     if (message_check_receiver(message, replica->members, replica->member_count, &error) != 0) {
         log_say(&replica->shell.log, LOG_ERROR, "discard", "not sent: %s", error.text);
+        trigger_log_unsent(&replica->shell.log, message);
         return;
     }
     if (is_unicast) {

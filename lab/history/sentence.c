@@ -90,6 +90,16 @@ void describe_logged(struct buffer *story, const struct history *history, int64_
     describe_record(story, history, history->events[event].command, history_command_at(history, event));
 }
 
+void describe_kept_write(struct buffer *story, const struct history *history, int64_t event)
+{
+    const struct event *line = &history->events[event];
+    const struct command_record write = {.type_name = line->kept.type_name,
+                                         .key = line->kept.key,
+                                         .value = line->kept.value};
+
+    describe_record(story, history, HISTORY_NONE, &write);
+}
+
 void describe_place(struct buffer *story, const struct history *history, int64_t event)
 {
     const struct event *line = &history->events[event];

@@ -12,15 +12,16 @@ struct sentence_part {
     struct text text;
 };
 
-#define the_process(process) ((struct sentence_part){describe_process, process})
-#define the_writer(event)    ((struct sentence_part){describe_writer, event})
-#define the_command(command) ((struct sentence_part){describe_command, command})
-#define the_logged(event)    ((struct sentence_part){describe_logged, event})
-#define the_place(event)     ((struct sentence_part){describe_place, event})
-#define the_value(value)     ((struct sentence_part){describe_value, value})
-#define the_name(text)       ((struct sentence_part){describe_name, text})
-#define the_count(count)     ((struct sentence_part){describe_count, count})
-#define the_text(plain)      ((struct sentence_part){.text = (plain)})
+#define the_process(process)  ((struct sentence_part){describe_process, process})
+#define the_writer(event)     ((struct sentence_part){describe_writer, event})
+#define the_command(command)  ((struct sentence_part){describe_command, command})
+#define the_logged(event)     ((struct sentence_part){describe_logged, event})
+#define the_kept_write(event) ((struct sentence_part){describe_kept_write, event})
+#define the_place(event)      ((struct sentence_part){describe_place, event})
+#define the_value(value)      ((struct sentence_part){describe_value, value})
+#define the_name(text)        ((struct sentence_part){describe_name, text})
+#define the_count(count)      ((struct sentence_part){describe_count, count})
+#define the_text(plain)       ((struct sentence_part){.text = (plain)})
 
 /* Appends a clause: sentence_add(story, history, _("{1} delivered {2}"), the_process(p), the_command(c)). A
  * translation may reorder the arguments. */
@@ -37,6 +38,9 @@ void describe_writer(struct buffer *story, const struct history *history, int64_
  * event. */
 void describe_command(struct buffer *story, const struct history *history, int64_t command);
 void describe_logged(struct buffer *story, const struct history *history, int64_t event);
+
+/* The same for the write of an event_keeps_write. */
+void describe_kept_write(struct buffer *story, const struct history *history, int64_t event);
 
 /* "number 7 (SET x="1")" */
 void describe_place(struct buffer *story, const struct history *history, int64_t event);

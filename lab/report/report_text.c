@@ -54,6 +54,8 @@ static void describe_event(struct buffer *out, const struct history *history, ui
         sentence_add(out, history, form, the_name(event->fault.name), the_count(event->fault.delay_ms));
     } else if (event->kind == EVENT_NETWORK) {
         buffer_add_string(out, "settings");
+    } else if (event_keeps_write(event)) {
+        describe_kept_write(out, history, number);
     }
     if (event->command != HISTORY_NONE) {
         describe_logged(out, history, number);

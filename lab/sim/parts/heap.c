@@ -19,6 +19,10 @@
 #define POISONED_MAX 256  /* bytes of a freed block that are overwritten */
 #define NULL_PAGE    4096 /* an address below this one is a member of a null pointer */
 
+/* Memory from malloc is filled with this byte, as with glibc's M_PERTURB. */
+#define FRESH         0xA5
+#define FRESH_POINTER (UINTPTR_MAX / 0xFF * FRESH)
+
 static char *heap;
 static size_t heap_used;
 /* For each granule: the number of its bytes in use, or CHECKS_FREED. */
@@ -40,7 +44,8 @@ static _Noreturn void crash(const char *reason)
     abort();
 }
 
-void *sim_allocate(size_t size)
+/* A large block always gets fresh pages of zeros, as in a real process. */
+static void *allocate(size_t size, int filling)
 {
     size_t unit = size < LARGE_BLOCK ? GRANULE : (size_t)getpagesize();
     size_t at = (heap_used + GRANULE + unit - 1) & ~(unit - 1);
@@ -53,9 +58,14 @@ void *sim_allocate(size_t size)
     memset(usable + at / GRANULE, GRANULE, size / GRANULE);
     usable[(at + size) / GRANULE] = size % GRANULE;
     if (size < LARGE_BLOCK || madvise(heap + at, size, MADV_DONTNEED) != 0) {
-        memset(heap + at, 0, size);
+        memset(heap + at, filling, size);
     }
     return heap + at;
+}
+
+void *sim_allocate(size_t size)
+{
+    return allocate(size, 0);
 }
 
 /* Returns HEAP_SIZE or more for memory outside this heap, such as the result of strdup. */
@@ -77,7 +87,7 @@ static size_t block_size(const void *block)
 
 void *__wrap_malloc(size_t size)
 {
-    return sim_allocate(size);
+    return allocate(size, FRESH);
 }
 
 void __wrap_free(void *block)
@@ -97,7 +107,7 @@ void *__wrap_realloc(void *old, size_t size)
     if (old != NULL && heap_offset(old) >= HEAP_SIZE) {
         return realloc(old, size);
     }
-    void *block = sim_allocate(size);
+    void *block = allocate(size, FRESH);
     if (old != NULL) {
         size_t old_size = block_size(old);
         memcpy(block, old, MIN(old_size, size));
@@ -118,7 +128,9 @@ void *__wrap_reallocarray(void *old, size_t count, size_t size)
 
 void *__wrap_calloc(size_t count, size_t size)
 {
-    return __wrap_reallocarray(NULL, count, size);
+    size_t bytes;
+
+    return __builtin_mul_overflow(count, size, &bytes) ? NULL : sim_allocate(bytes);
 }
 
 /* With -fsanitize=kernel-address, the rule calls the functions below before each access to memory. */
@@ -128,6 +140,8 @@ static void check_access(const char *address, size_t size)
 
     if ((uintptr_t)address < NULL_PAGE) {
         crash(_("A null pointer is dereferenced."));
+    } else if ((uintptr_t)address - FRESH_POINTER < NULL_PAGE) {
+        crash(_("A pointer that was never set is used. Unlike calloc, malloc does not clear memory."));
     } else if (last < HEAP_SIZE && usable[last / GRANULE] == CHECKS_FREED) {
         crash(_("Freed memory is used. To keep a message, call message_ref."));
     } else if (last < HEAP_SIZE && usable[last / GRANULE] <= last % GRANULE) {

@@ -72,6 +72,7 @@ static void count_run(struct search *search, struct run_summary summary)
     trial_expect_repeatable(search, !summary.replay_differs);
     checks_called |= summary.called;
     search->runs++;
+    search->has_sent |= summary.has_sent;
     search->endless += summary.result.endless;
     search->excused += summary.result.excused != 0 && !summary.result.endless;
     search->judged |= summary.findings | summary.held | summary.unknown;
@@ -198,6 +199,9 @@ void search_all_runs(struct search *search)
     }
     try_orders(search, search->random_runs);
     try_random_runs(search);
+    if (!search->has_sent) { /* a rule that sends nothing at all gets no verdict */
+        search->tallies[GUARANTEE_DELIVERY].broken = 0;
+    }
 }
 
 void search_shrink(struct search *search, struct try_run *run, unsigned finding)

@@ -45,7 +45,7 @@ static void judge_log(struct search *search, struct text log)
 
     judgement_free(&search->judgement);
     history_free(&search->history);
-    search->history = (struct history){.trusted = true};
+    search->history = (struct history){.trusted = true, .is_one_of_many = true};
     for (uint32_t number = 1; log.length > 0; number++) {
         struct text line = text_take(&log, '\n');
         if (memmem(line.bytes, line.length, receive, strlen(receive)) == NULL &&
@@ -69,6 +69,7 @@ static struct run_summary judge_run(struct search *search, const struct try_tria
 
     if (trial->result.excused != ~0U) {
         judge_log(search, search_last_log(search));
+        summary.has_sent = search->judgement.commands > 0;
     }
     for (enum guarantee g = search->judgement.first; g < search->judgement.end; g++) {
         const struct verdict *verdict = &search->judgement.verdicts[g];

@@ -34,6 +34,7 @@ struct search {
     uint64_t runs, orders, endless;
     uint64_t excused; /* runs in which no rule can keep all guarantees */
     unsigned judged;  /* a TRY_BIT for each guarantee that a run has checked */
+    bool has_sent;    /* a node has sent a command in some run */
     struct try_tally tallies[FINDINGS];
     struct try_run smallest[FINDINGS];
 };
@@ -44,6 +45,7 @@ struct run_summary {
     unsigned findings, held, unknown; /* a TRY_BIT for each finding or guarantee */
     unsigned called;                  /* checks_called after the run */
     size_t effort;
+    bool has_sent; /* a node has sent a command */
     bool replay_differs;
 };
 

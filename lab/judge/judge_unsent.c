@@ -1,0 +1,130 @@
+/* The part of delivery that comes before the send: a node that takes a write, and stays up, must send it.
+ *
+ * No log can tell "never" from "very late". So an unsent write is a violation only if the whole group was up,
+ * and delivered nothing, for JUDGE_UNSENT_WAIT_MS. Otherwise it leaves delivery unknown. */
+#include "lab/judge/judge_parts.h"
+
+/* A short follower refuses a write by printing a sentence, which is in no log. If it has sent other writes,
+ * it is not a follower that refuses. */
+static bool refuses_writes(const struct history *history, const struct process *process)
+{
+    return process->is_short && process->send_count == 0 &&
+           text_is(history_text(history, process->role_name), "follower");
+}
+
+/* A delivery also proves the send: a rule may encode a command so that its node does not recognize it. */
+static bool is_unsent(const struct history *history, uint32_t event)
+{
+    const struct event *line = &history->events[event];
+    uint32_t command = names_find(&history->uuids, history_text(history, line->kept.uuid));
+
+    if (command != NAMES_NONE &&
+        (history->commands[command].sends > 0 || history->commands[command].delivery != HISTORY_NONE)) {
+        return false;
+    }
+    const struct life *life = history_life_of(history, event);
+    return life != NULL && !life->crashed && !refuses_writes(history, &history->processes[line->process]);
+}
+
+/* Also finds the line of the oldest unsent write. A client's retry is not another write. */
+static uint64_t count_unsent(const struct history *history, uint32_t *oldest)
+{
+    bool *is_counted = memory_new_zeroed(history->texts.count, sizeof *is_counted);
+    uint64_t count = 0;
+
+    for (uint32_t event = 0; event < history->event_count; event++) {
+        const struct event *line = &history->events[event];
+        if (!event_keeps_write(line) || is_counted[line->kept.uuid] || !is_unsent(history, event)) {
+            continue;
+        }
+        if (count == 0 || line->wall_us < history_time(history, *oldest)) {
+            *oldest = event;
+        }
+        is_counted[line->kept.uuid] = true;
+        count++;
+    }
+    free(is_counted);
+    return count;
+}
+
+/* Returns true if a rule may have waited for a process or a link that was down. */
+static bool has_outage(const struct history *history)
+{
+    bool found = history->lost_link_count > 0;
+
+    for (size_t i = 0; i < history->intervention_count; i++) {
+        found |= history->events[history->interventions[i].event].kind == EVENT_KILL;
+    }
+    for (size_t p = 0; p < history->process_count; p++) {
+        found |= history->processes[p].has_crashed || history->processes[p].life_count > 1;
+    }
+    return found;
+}
+
+static bool restarts_wait(const struct event *line)
+{
+    bool is_back = event_has_link(line) && line->link.change == LINK_UP;
+
+    return line->kind == EVENT_DELIVER || line->kind == EVENT_READY || event_is_intervention(line) || is_back;
+}
+
+/* The wait begins at `since_us` at the earliest, and ends when the first replica leaves. */
+static bool has_waited(const struct history *history, int64_t since_us)
+{
+    int64_t end_us = INT64_MAX;
+
+    for (const struct life *life = history->lives; life < history->lives + history->life_count; life++) {
+        if (history->processes[life->process].role == ROLE_REPLICA) {
+            end_us = MIN(end_us, life->leaving_us);
+        }
+    }
+    for (size_t i = 0; i < history->event_count; i++) {
+        if (restarts_wait(&history->events[i])) {
+            since_us = MAX(since_us, history->events[i].wall_us);
+        }
+    }
+    return end_us >= since_us + JUDGE_UNSENT_WAIT_MS * INT64_C(1000);
+}
+
+/* Returns why the logs do not prove that this write is lost, or NULL. */
+static const char *find_doubt(const struct judging *judging, uint32_t event)
+{
+    const struct history *history = judging->history;
+
+    if (judging->judgement->commands == 0 && !history->is_one_of_many) {
+        return _("no command was sent, although {1} took {2}: send it in submit, or later");
+    }
+    if (has_outage(history)) {
+        return _("{1} took {2} and did not send it, but a process or a link was down: run again without "
+                 "that fault");
+    }
+    if (history->running || !has_waited(history, history_time(history, event))) {
+        return _("{1} took {2} and has not sent it yet: wait {3} s after the last delivery, then stop the "
+                 "nodes");
+    }
+    return NULL;
+}
+
+void judge_unsent(struct judging *judging, struct verdict *verdict)
+{
+    const struct history *history = judging->history;
+    uint32_t oldest = HISTORY_NONE;
+
+    /* An incomplete log may lack the send, and gets no ✓ anyway. */
+    uint64_t count = history->keeps_writes && !history->incomplete ? count_unsent(history, &oldest) : 0;
+    if (count == 0) {
+        return;
+    }
+    const char *doubt = find_doubt(judging, oldest);
+    struct sentence_part seconds = the_count(JUDGE_UNSENT_WAIT_MS / 1000);
+    if (doubt != NULL) {
+        verdict_doubt_that(verdict, doubt, the_writer(oldest), the_kept_write(oldest), seconds);
+        return;
+    }
+    verdict->count = count;
+    buffer_clear(&verdict->finding);
+    verdict_count(verdict, count, "%" PRIu64 " write was never sent", "%" PRIu64 " writes were never sent");
+    verdict_explain(verdict, _("{1} took {2} and never sent it, even after {3} s without any delivery"),
+                    the_writer(oldest), the_kept_write(oldest), seconds);
+    verdict_cite(verdict, oldest);
+}
