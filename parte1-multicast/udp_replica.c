@@ -4,6 +4,7 @@
 #include "common/base/words.h"
 #include "common/command.h"
 #include "common/json/json.h"
+#include "common/log/trigger.h"
 #include "common/system/clock.h"
 #include "common/system/program.h"
 

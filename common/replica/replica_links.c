@@ -2,6 +2,7 @@
 #include "common/replica/replica.h"
 
 #include "common/base/container_of.h"
+#include "common/log/trigger.h"
 #include "common/memory.h"
 #include "common/stamp.h"
 
