@@ -144,8 +144,16 @@ def test_the_copy_for_students_has_no_solution_no_history_and_no_dead_link():
         assert succeeds(copy, "git rev-list --all --count && git status --short") == "1\n"
         with zipfile.ZipFile(f"{copy}.zip") as archive:
             zipped = {name.removeprefix("ordem/") for name in archive.namelist() if not name.endswith("/")}
-            assert zipped == set(succeeds(copy, "git ls-files -z").split("\0")[:-1])
+            sources = {name for name in zipped if not name.startswith(".git/")}
+            assert sources == set(succeeds(copy, "git ls-files -z").split("\0")[:-1])
             assert archive.getinfo("ordem/tools/setup").external_attr >> 16 & stat.S_IXUSR
+            archive.extractall(f"{folder}/unpacked")
+
+        unpacked = Path(folder, "unpacked/ordem")
+        succeeds(unpacked, "echo an edit >paxos/short.c && git restore paxos/short.c")
+        assert (unpacked / "paxos/short.c").read_bytes() == (copy / "paxos/short.c").read_bytes()
+        objects = "git cat-file --batch-all-objects --batch-check"
+        assert succeeds(unpacked, objects) == succeeds(copy, objects)
 
 
 def long_the_copy_for_students_builds_and_passes_its_tests():
