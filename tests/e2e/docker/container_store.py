@@ -73,7 +73,7 @@ class Part:
     def check_readme(self, *compositions):
         """Checks that the pages name only containers and ports that exist."""
         page = (ROOT / self.composition.folder / "README.md").read_text(encoding="utf-8")
-        lines = re.findall(r"^docker .*", page, re.M)
+        lines = re.findall(r"(?:^|`)(docker [^`\n]*)", page, re.M)
         containers = {container for composition in compositions for container in composition.containers}
         targets = {f"{node}:{port}" for node, port in self.ports.items()}
         wrong = [

@@ -33,6 +33,7 @@ from host_shell import Shell
 from ordem import HAS_COURSE
 
 LAB = "docker compose run --rm lab"
+CORE = "docker compose run --rm core"
 DEMO = "docker compose run --rm demo"
 REBUILD = f"{LAB} handout …"  # suggested if the container could not reach npm
 RULE = "parte3-sequencer/order.c"
@@ -168,7 +169,7 @@ class Student:
             has_started = terminal.shows("SET")
             terminal.type("EXIT")
             return has_started and terminal.ends() == 0
-        if " lab live" in line:
+        if re.search(" (lab|core) live", line):
             return self.live_opens(terminal) and terminal.ends() in (0, 130)
         status = terminal.ends()
         could_not_tell = (
@@ -252,18 +253,18 @@ class Student:
 
     # ---- the pages ----
 
-    def follow_readme(self, page):
+    def follow_readme(self, page, lab):
         readme = (ROOT / page).read_text()
         for kind, block, _ in BLOCK_OR_SPAN.findall(readme):
             if kind == "python":
                 self.change_folder(self.clone)  # "as `mutex.py` in the top folder, and try it there"
                 self.save(self.folder / "mutex.py", block)
             elif kind == "sh" and block != "make demo\nmake test\n":  # docker_lab.py runs the demo
-                assert "build/lab" not in block or f"`{LAB}` for `build/lab`" in readme
+                assert "build/lab" not in block or f"`{lab}` for `build/lab`" in readme
                 if "`make` is optional" in readme:
                     block = block.replace("make parte1 && ", "")
                 for line in block.splitlines():
-                    self.type(line.replace("build/lab", LAB))
+                    self.type(line.replace("build/lab", lab))
                 if "cd parte1-multicast" in block:
                     self.repeat_in_parte3(block, readme)
 
@@ -334,12 +335,12 @@ def story():
         make_repository(clone)
         student = Student(clone)
         try:
-            student.follow_readme("README.md")
+            student.follow_readme("README.md", CORE)
             check("the README has a demo in Parte 1 and one in Parte 3", student.demos >= 2, student.demos)
             break_parte3(clone)  # "it runs your edits"
             student.follow_manual("docs/docker.md")
             if HAS_COURSE:
-                student.follow_readme("course/README.md")
+                student.follow_readme("course/README.md", LAB)
                 student.follow_manual("course/docs/grading.md", "With Docker")
         finally:
             student.go_home()
