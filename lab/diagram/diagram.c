@@ -135,6 +135,12 @@ void diagram_set_owner(struct diagram *diagram, size_t message, unsigned node)
     diagram->messages[message].owner = node;
 }
 
+void diagram_set_write(struct diagram *diagram, size_t message, const char *write)
+{
+    assert(message < diagram->message_count && diagram->messages[message].write == NULL);
+    diagram->messages[message].write = printable_copy(write);
+}
+
 void diagram_arrive(struct diagram *diagram, size_t message)
 {
     end_message(diagram, message, DRAWN_ARRIVAL);
@@ -200,6 +206,7 @@ void diagram_free(struct diagram *diagram)
     }
     for (size_t i = 0; i < diagram->message_count; i++) {
         free(diagram->messages[i].text);
+        free(diagram->messages[i].write);
     }
     for (size_t i = 0; i < diagram->event_count; i++) {
         free(diagram->events[i].text);

@@ -60,6 +60,10 @@ void diagram_begin_sending(struct diagram *diagram, const char *process);
 /* Gives a message the colour that a node, counted from 1, has on the cards of `lab live`. */
 void diagram_set_owner(struct diagram *diagram, size_t message, unsigned node);
 
+/* Names the write that a message carries, such as "x = 1". Its arrow and its label get that text in the
+ * attribute data-write, by which the report colours them. */
+void diagram_set_write(struct diagram *diagram, size_t message, const char *write);
+
 /* A duplicated message may arrive several times. Its later arrivals are marked. */
 void diagram_arrive(struct diagram *diagram, size_t message);
 void diagram_lose(struct diagram *diagram, size_t message);

@@ -134,10 +134,23 @@ static int right_edge(const struct drawing *drawing)
     return (int)drawing->diagram->process_count * LANE;
 }
 
-static void open_shape(struct drawing *drawing, const char *classes, size_t from_row, size_t to_row)
+/* Ends an opening tag. `message` is the one that the element shows, or NULL. */
+static void end_tag(struct buffer *out, const struct diagram_message *message)
 {
-    buffer_add_format(drawing->out, "<svg class=\"%s\" style=\"grid-row:%zu/%zu\">", classes, from_row,
+    if (message != NULL && message->write != NULL) {
+        buffer_add_string(out, " data-write=\"");
+        diagram_add_escaped(out, text_of(message->write));
+        buffer_add_char(out, '"');
+    }
+    buffer_add_char(out, '>');
+}
+
+static void open_shape(struct drawing *drawing, const char *classes, size_t from_row, size_t to_row,
+                       const struct diagram_message *message)
+{
+    buffer_add_format(drawing->out, "<svg class=\"%s\" style=\"grid-row:%zu/%zu\"", classes, from_row,
                       to_row);
+    end_tag(drawing->out, message);
 }
 
 /* The values of y are percentages of the shape's height. */
@@ -157,7 +170,7 @@ static void close_shape(struct drawing *drawing)
 static void draw_vertical(struct drawing *drawing, const char *class, size_t process, size_t from, size_t to)
 {
     if (from < to) {
-        open_shape(drawing, class, from, to);
+        open_shape(drawing, class, from, to, NULL);
         add_line(drawing, x_of(process), 0, x_of(process), 100);
         close_shape(drawing);
     }
@@ -252,7 +265,7 @@ static void draw_arrow(struct drawing *drawing, size_t at)
     }
     use_sign(drawing, sign);
     open_shape(drawing, STRING_OF("%s %s", fate, colour_of(drawing, at)),
-               drawing->layout.events[message->sent].row, end->row);
+               drawing->layout.events[message->sent].row, end->row, message);
     if (message->from == message->to || covers_sibling(&drawing->layout, at)) {
         int bend = message->to < message->from ? start - BESIDE : start + BESIDE;
         add_line(drawing, start, 0, bend, 50);
@@ -278,7 +291,7 @@ static void draw_leader(struct drawing *drawing, size_t at)
     } else {
         start = tip_of(drawing, at);
     }
-    open_shape(drawing, classes, placed->row, placed->row + 1);
+    open_shape(drawing, classes, placed->row, placed->row + 1, NULL);
     add_line(drawing, start, 0, right_edge(drawing), 0);
     close_shape(drawing);
 }
@@ -348,7 +361,8 @@ static void add_label(struct drawing *drawing, size_t at, struct buffer *brief, 
         use_sign(drawing, SIGN_OUTPUT);
         buffer_add_string(brief, " <span class=\"output\">⇒\xc2\xa0"); /* a no-break space */
     } else {
-        buffer_add_format(brief, "<span class=\"%s\">", colour_of(drawing, at));
+        buffer_add_format(brief, "<span class=\"%s\"", colour_of(drawing, at));
+        end_tag(brief, layout_message(layout, at));
     }
     add_fate(&layout->events[at].event, brief);
     if (label_write(&label, brief)) {

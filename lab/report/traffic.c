@@ -220,6 +220,17 @@ static uint64_t identify_copy(const cJSON *line)
     return copy;
 }
 
+/* A short program logs the seconds since 1970, as a number. */
+static bool read_time(const cJSON *line, int64_t *wall_us)
+{
+    const cJSON *time = logged_member(line, "ts");
+
+    if (cJSON_IsNumber(time)) {
+        return clock_parse_any(text_of(STRING_OF("%.6f", cJSON_GetNumberValue(time))), wall_us);
+    }
+    return clock_parse(text_of(logged_string(line, "ts")), wall_us);
+}
+
 static void read_line(struct traffic *traffic, cJSON *line)
 {
     struct traffic_event event = {.is_between_rules = logged_is(line, "command_type", "RULE")};
@@ -230,7 +241,7 @@ static void read_line(struct traffic *traffic, cJSON *line)
     event.type = type_of(traffic, line);
     traffic->has_datagrams |=
         logged_is(line, "event", "start") && part_has(text_of(logged_string(line, "part")), HAS_DATAGRAMS);
-    if (event.type == TRAFFIC_IGNORED || !clock_parse(text_of(logged_string(line, "ts")), &event.wall_us)) {
+    if (event.type == TRAFFIC_IGNORED || !read_time(line, &event.wall_us)) {
         return;
     }
     if (traffic->until_us != 0 && event.wall_us > traffic->until_us) {
@@ -531,6 +542,11 @@ static const char *find_post(const struct traffic *traffic, const struct flight 
     return post;
 }
 
+static bool is_replication(const struct log_message *message)
+{
+    return text_is_one_of(text_of(message->kind), "copy ack");
+}
+
 /* Returns false for a message that the diagram leaves out: one of the chat that is about no post. */
 static bool write_label(const struct traffic *traffic, const struct flight *flight, struct buffer *out)
 {
@@ -541,7 +557,7 @@ static bool write_label(const struct traffic *traffic, const struct flight *flig
         buffer_add_format(out, "#%s %s", message->label, message->text);
     } else if (is_command(flight->line)) {
         buffer_add_string(out, message->text);
-    } else if (text_is_one_of(text_of(message->kind), "copy ack")) {
+    } else if (is_replication(message)) {
         const char *post = find_post(traffic, flight);
         buffer_add_format(out, "%s %s", message->kind, post);
         return post[0] != '\0' || flight->end == NONE;
@@ -662,12 +678,15 @@ static unsigned owner_of(const struct flight *flight)
 
 static void draw_start(const struct traffic *traffic, struct flight *flight, struct diagram *diagram)
 {
+    const struct log_message *message = &flight->line->message;
     struct buffer label = {0};
 
     flight->arrow = NONE;
     if (write_label(traffic, flight, &label)) {
         flight->arrow = diagram_send(diagram, flight->from, flight->to, buffer_string(&label));
         diagram_set_owner(diagram, flight->arrow, owner_of(flight));
+        diagram_set_write(diagram, flight->arrow,
+                          is_replication(message) ? find_post(traffic, flight) : message->text);
     }
     buffer_free(&label);
 }

@@ -125,15 +125,14 @@ class Drawing extends Sheet {
 
   /* The colour of a command that is followed or found, or null. */
   colourOf(block, i) {
-    const { first, second, third, search } = this.palette;
     const commands = this.run.commandsOf(block, i);
-    const place = commands.map((command) => this.focus.placeOf(this.run, command)).find((each) => each >= 0);
-    if (place !== undefined) return [first, second, third][place % 3];
-    return commands.some(this.focus.matches) ? search : null;
+    const name = commands.map((command) => this.focus.colourOf(this.run, command)).find(Boolean);
+    if (name !== undefined) return this.palette[name];
+    return commands.some(this.focus.matches) ? this.palette.search : null;
   }
 
   isFollowed(block, i) {
-    return this.run.commandsOf(block, i).some((command) => this.focus.placeOf(this.run, command) >= 0);
+    return this.run.commandsOf(block, i).some((command) => this.focus.colourOf(this.run, command));
   }
 
   /* The legend explains only signs that are not faded. `colour` is the result of colourOf. */

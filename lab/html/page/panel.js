@@ -219,9 +219,9 @@ class Panel {
 
   /* ---- the story: the path or the counterexample in words ---- */
 
-  drawEvidence({ file, line, text }) {
+  drawEvidence({ file, line, text, t }) {
     const where = make("span", { className: "where" }, `${isolated(this.run.files[file] ?? "")}:${line}`);
-    const code = make("code", { title: text }, logText(shortenLogLine(text)));
+    const code = make("code", { title: text }, logText(shortenLogLine(text, this.run.timestamp(t))));
     return make("li", {}, make("div", { className: "proof" }, where, code));
   }
 
@@ -241,6 +241,9 @@ class Panel {
     this.story.replaceChildren(...parts);
     this.story.hidden = parts.length === 0;
     this.story.classList.toggle("violation", verdict !== undefined);
+
+    const followed = this.view.followedIn(this.run);
+    if (followed.length > 0) colourSequence(this.run, followed);
   }
 }
 
@@ -254,11 +257,12 @@ function commandOfRecord(record) {
   return record.value === undefined ? command : `${command}=${JSON.stringify(record.value)}`;
 }
 
-/* Shortens a JSON log line. Other lines stay unchanged. */
-function shortenLogLine(line) {
+/* Shortens a JSON log line. Other lines stay unchanged. A line's own time may be in any format. */
+function shortenLogLine(line, timestamp) {
   try {
     const record = JSON.parse(line.slice(line.indexOf("{")));
-    const time = record.ts.slice("2000-01-01T".length, "2000-01-01T00:00:00.000000".length);
+    if (record.node === undefined || record.event === undefined) return line;
+    const time = timestamp.slice("2000-01-01T".length, "2000-01-01T00:00:00.000000".length);
     const names = SHOWN_FIELDS.filter((name) => record[name] !== undefined);
     const fields = names.map((name) => `${name}=${record[name]}`);
     const parts = [time, record.node, record.event, commandOfRecord(record), ...fields];

@@ -19,8 +19,10 @@ function runNote(run, text) {
   return make("p", { className: "lead" }, logText(run.name), ": ", text);
 }
 
-/* For each run, what its part's logs contain and lack for a section. */
+/* What each part's logs contain and lack for a section. A note about all runs appears once. */
 function partNotes(name, runs) {
+  const [note, ...others] = new Set(runs.map((run) => partWord(name, run)));
+  if (note !== undefined && others.length === 0) return [make("p", { className: "lead" }, note)];
   const explained = runs.filter((run) => partWord(name, run) !== undefined);
   return explained.map((run) => runNote(run, partWord(name, run)));
 }

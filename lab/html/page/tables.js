@@ -25,9 +25,32 @@ function sequenceSection(runs) {
   const figures = drawn.map((run) => {
     const picture = make("div", { className: "scroll", tabIndex: 0, innerHTML: run.sequence });
     const heading = make("h3", {}, logText(run.name), " ", make("small", {}, run.sequenceNote));
-    return make("figure", {}, heading, picture);
+    return make("figure", { id: `sequence${run.number}` }, heading, picture);
   });
   return section("sequence", lead("sequence_note"), make("div", { className: "columns" }, ...figures));
+}
+
+/**
+ * The text by which a sequence diagram names a command (lab/report/log_message.c).
+ * @param {Command} command
+ */
+function writeOf({ type, key, value }) {
+  const text = (value ?? "").replace(/^"(.*)"$/, "$1").replace(/\\(["\\])/g, "$1");
+  if (type === "publish") return text;
+  return type === "SET" ? `${key} = ${text}` : `${type} ${key}`;
+}
+
+/**
+ * Gives the messages of each followed command its colour, and all other messages none.
+ * @param {Run} run
+ * @param {{write: string, colour: string}[]} followed
+ */
+function colourSequence(run, followed) {
+  const classes = { first: "kind1", second: "kind4", third: "kind2" }; /* of lab/diagram/diagram_style.c */
+  for (const element of document.querySelectorAll(`#sequence${run.number} [data-write]`)) {
+    const colour = followed.find(({ write }) => write === element.dataset.write)?.colour;
+    element.setAttribute("class", element.getAttribute("class").replace(/kind\d/, classes[colour] ?? "kind0"));
+  }
 }
 
 /* ---- guarantees ---- */
@@ -76,12 +99,12 @@ function verdictMarks(page, run) {
 function guaranteeCell(page, run, name) {
   const verdict = run.verdicts.find((each) => each.name === name);
   if (verdict === undefined) return make("td", {}, make("span", { className: "mark none" }, MARKS.none));
-  const cell = make("td", {}, verdictSign(verdict), " ", logText(verdict.finding), luckRemark(verdict));
+  const sentence = make("span", {}, logText(verdict.finding), luckRemark(verdict));
   if (hasCounterexample(verdict)) {
     const show = () => page.showVerdict(run, verdict);
-    cell.append(" ", button({ className: "go" }, show, word("show_it")));
+    sentence.append(" ", button({ className: "go" }, show, word("show_it")));
   }
-  return cell;
+  return make("td", {}, make("div", { className: "verdict" }, verdictSign(verdict), " ", sentence));
 }
 
 function problemList(run, namesRun) {

@@ -2,7 +2,7 @@
  * each run's first command, its `origin`. */
 
 const SHORTEST_VIEW_US = 20;
-const FOLLOWED_MAX = 3; /* commands of a counterexample that get a colour */
+const WRITE_COLOURS = ["first", "second", "third"]; /* variables of colours.css */
 
 /* ---- the settings of the network over time ---- */
 
@@ -104,19 +104,39 @@ function proofGaps(run, evidence) {
 
 /* ---- the view ---- */
 
-/* A followed command is {run, number, description}. In another run, the same description identifies it. */
+/* A followed command is {run, number, description, write, colour}. In another run, the same description
+ * identifies it. `write` is its name in a sequence diagram. */
 function isSameCommand(followed, run, command) {
   if (followed.run === run) return followed.number === command.number;
   return followed.description === run.describeCommand(command);
 }
 
 function followedOf(run, command) {
-  return { run, number: command.number, description: run.describeCommand(command) };
+  return { run, number: command.number, description: run.describeCommand(command), write: writeOf(command) };
+}
+
+function freeColour(followed) {
+  const isFree = (colour) => followed.every((each) => each.colour !== colour);
+  return WRITE_COLOURS.find(isFree) ?? WRITE_COLOURS[0];
 }
 
 function follow(followed, run, command) {
   const isKnown = followed.some((each) => each.run === run && each.number === command.number);
-  if (!isKnown) followed.push(followedOf(run, command));
+  if (!isKnown) followed.push({ ...followedOf(run, command), colour: freeColour(followed) });
+}
+
+/**
+ * A command keeps the colour that it has in the other run. The rest get theirs in alphabetical order, because
+ * the order in which they were sent is chance.
+ * @param {{description: string, colour: ?string}[]} followed
+ * @param {{description: string, colour: string}[]} inOtherRun
+ */
+function assignColours(followed, inOtherRun) {
+  followed.sort((a, b) => a.description.localeCompare(b.description));
+  for (const each of followed) {
+    each.colour = inOtherRun.find(({ description }) => description === each.description)?.colour;
+  }
+  for (const each of followed) each.colour ??= freeColour(followed);
 }
 
 class View {
@@ -149,16 +169,21 @@ class View {
     return this.proof?.run === run ? this.proof.verdict : this.pathOf(run)?.verdict;
   }
 
+  /* The commands of the path or the counterexample in focus. */
+  followedIn(run) {
+    return (this.pathOf(run) ?? this.proof ?? this.paths[0])?.followed ?? [];
+  }
+
   /* Describes what a drawing of that run must emphasise:
    *
    *     evidence    the ranks of the counterexample's events
    *     follows     some commands are followed: of the path or the counterexample, hovered or pinned
    *     searching   there is a query
    *     dims        other commands fade
-   *     placeOf     returns a command's index among the followed ones, or -1
+   *     colourOf    returns the name of a command's colour, or undefined if it is not followed
    *     matches     returns true if the query finds a command */
   focusOf(run) {
-    const followed = [...((this.pathOf(run) ?? this.proof ?? this.paths[0])?.followed ?? [])];
+    const followed = [...this.followedIn(run)];
     for (const event of [this.hovered, this.pinned]) {
       if (event?.command) follow(followed, event.run, event.command);
     }
@@ -169,7 +194,7 @@ class View {
       follows,
       searching,
       dims: follows || searching,
-      placeOf: (where, command) => followed.findIndex((each) => isSameCommand(each, where, command)),
+      colourOf: (where, command) => followed.find((each) => isSameCommand(each, where, command))?.colour,
       matches: (command) => searching && matchesQuery(command, this.query),
     };
   }
@@ -271,6 +296,7 @@ class View {
   }
 
   async focusPaths(paths) {
+    paths.forEach((path, index) => assignColours(path.followed, paths[index - 1]?.followed ?? []));
     this.paths = paths;
     this.proof = null;
     const { from, to } = this.rangeOfPaths();
@@ -294,7 +320,8 @@ class View {
     }
     const gaps = proofGaps(run, verdict.evidence);
     this.paths = [];
-    this.proof = { run, verdict, followed: followed.slice(0, FOLLOWED_MAX), gaps };
+    this.proof = { run, verdict, followed: followed.slice(0, WRITE_COLOURS.length), gaps };
+    assignColours(this.proof.followed, []);
 
     /* The range ignores lines without a command, such as a stop long after the violation. */
     const times = timesOfCommands.length > 0 ? timesOfCommands : verdict.evidence.map(({ t }) => t);
@@ -316,7 +343,7 @@ class View {
       await Promise.all(blocks.map((number) => run.load(number)));
       run.forEachEvent(from, to, (block, i) => {
         const command = run.commandOf(block, i);
-        if (command === null || focus.placeOf(run, command) < 0) return;
+        if (command === null || !focus.colourOf(run, command)) return;
         const time = block.t[i] - run.origin;
         if (Math.max(high, time) - Math.min(low, time) > longest) return;
         low = Math.min(low, time);

@@ -18,6 +18,7 @@ from arrows import check_arrows
 from browser import shared_browser
 from ordem import lab, wait_until
 from rabbitmq import shared_broker
+from released import unpack as unpack_release
 from tap import main
 
 # The first columns of a block, as lab/html/html_blocks.c writes them.
@@ -243,6 +244,21 @@ def test_a_second_send_of_a_nodes_own_command_has_its_own_arrows():
         assert first_receipt.cause is first_send and second_receipt.cause is second_send
 
 
+@functools.cache
+def report_of_short_races():
+    """In these saved runs, node2 sent first in Parte 2, and node1 in Parte 3."""
+    folder = new_folder()
+    unpack_release("short-sides", folder, "d8e3038c")
+    report = folder / "report.html"
+    assert lab("report", f"{folder}/parte2-race", f"{folder}/parte3-race", "--out", str(report))[0] == 0
+    return report
+
+
+def test_the_sequence_diagram_has_the_lines_of_a_short_program():
+    diagram = check_arrows(json.loads(unpack(report_of_short_races(), "run1"))["sequence"])
+    assert "holds back x = 2" in diagram.labels.values()
+
+
 # ---- the first screen ----
 
 
@@ -316,6 +332,51 @@ def long_the_demo_of_two_parts_opens_on_both_races():
     first, second = texts_of(browser, ".story p")
     assert "node3 receives x=2 first" in first and "opposite orders" in first, first
     assert "learner-3 receives x=2 first" in second and "Both deliver x=1 first" in second, second
+
+
+RECORD_LABELS = """
+const paper = CanvasRenderingContext2D.prototype;
+const { fillText } = paper;
+window.inks = [];
+paper.fillText = function (text, ...rest) {
+  inks.push([text.replace(/[^ -~]/g, ""), this.fillStyle]);
+  fillText.call(this, text, ...rest);
+};
+dispatchEvent(new Event("resize"));
+"""
+SEQUENCE_LABELS = """
+return [...document.querySelectorAll("#sequence span[class^=kind]")].map((e) => [e.textContent, e.className]);
+"""
+SIGNS_ABOVE_THEIR_SENTENCE = """
+const box = (element) => element.getBoundingClientRect();
+const isBelowSign = (text) => box(text).top >= box(text.closest("td").querySelector(".mark")).bottom;
+return [...document.querySelectorAll(".verdicts td bdi")].filter(isBelowSign).length;
+"""
+
+
+def check_colours(browser):
+    """x = 1 is blue and x = 2 is orange, in all four diagrams."""
+    browser.run(RECORD_LABELS)
+    browser.frame()
+    labels = browser.run("return inks") + browser.run(SEQUENCE_LABELS)
+    for value, expected in (1, {"#00659e", "kind1"}), (2, {"#a84a00", "kind4"}):
+        assert {ink for text, ink in labels if re.fullmatch(rf"(#\d\s)?x\s?=\s?{value}", text)} == expected
+
+
+# Tier: submission
+def long_the_first_report_has_one_colour_for_each_write_and_readable_evidence():
+    browser = open_on_projector(report_of_short_races())
+    check_colours(browser)
+    assert re.match(r'[\d:.]{15} +node1 +deliver +SET x="1"', texts_of(browser, ".story code")[0])
+    assert texts_of(browser, "#diagram")[0].count("RabbitMQ") == 1
+    assert browser.run(SIGNS_ABOVE_THEIR_SENTENCE) == 0
+
+    browser.click(".verdicts .go")
+    check_colours(browser)
+
+
+def long_two_writes_of_one_leader_have_two_colours():
+    check_colours(open_on_projector(report_of("parte3 parte4", "demo")))
 
 
 def long_the_demo_of_a_partition_opens_on_both_writes_of_each_part():

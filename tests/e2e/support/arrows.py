@@ -17,7 +17,7 @@ class Sequence:
         rows = re.findall(r'<div class="event(.*?)" style="grid-row:(\d+)">.*?</b>(.*?)(?:<sup>|\n)', page)
         self.labels = {int(row): html.unescape(re.sub("<.*?>", "", text)).strip() for _, row, text in rows}
         self.cited = [self.labels[int(row)] for classes, row, _ in rows if "cited" in classes]
-        found = re.findall(r'<svg class="([^"]*)" style="grid-row:(\d+)/(\d+)">(.*)', page)
+        found = re.findall(r'<svg class="([^"]*)" style="grid-row:(\d+)/(\d+)"[^>]*>(.*)', page)
         shapes = [self.read_shape(*each) for each in found if each[0] != "divider"]
         self.arrows = [shape for shape in shapes if shape.classes & {"arrives", "lost", "travels"}]
         self.downtimes = [shape for shape in shapes if "down" in shape.classes]
