@@ -70,6 +70,7 @@ $(parts) paxos: setup_groups = $(groups_of_goals)
 all: $(programs) $(catalogue) ## all programs, with the course
 parts: $(programs) $(catalogue) ## the six programs and the lab, without the course
 $(parts) paxos: %: $(OUT)/%
+	@$(if $(wildcard $(call folder_of,$@)/short.c),echo "This is the full program. To run short.c$(comma) type make short and see docs/short.md")
 lab: $(OUT)/lab ## the lab, with the course
 
 # A part's folder, as a shell completes it, also names that part: make parte3-sequencer/
