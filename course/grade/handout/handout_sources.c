@@ -12,16 +12,13 @@
 #include <glob.h>
 #include <stdlib.h>
 
+#define SOURCE_LIST "tools/sources.txt"
 #define ENGINE_LIST "course/engine/sources.txt"
 #define LIST_READER "course/engine/sources"
 #define CATALOGUE   "locale/pt_BR/LC_MESSAGES/ordem.mo"
 
-/* Only known kinds of files are copied: an editor's backup file may contain the solution. */
-#define SOURCE_FILES   "*.[chS] *.mk *.js *.css *.html *.po Makefile LICENSE tools/setup */compile"
 #define SKELETON_FILES TEMPLATES "/order.*.in " TEMPLATES "/solution.*.in " TEMPLATES "/MyNode.java.in"
 #define HELPER_FILES   RULE_HELPERS "/ordem.py " RULE_HELPERS "/Ordem.java"
-#define RUNNER_FILES   "lab/rule/host/rule_main.py lab/rule/host/RuleMain.java"
-#define LAB_FILES      SOURCE_FILES " " SKELETON_FILES " " RUNNER_FILES
 #define EXAMPLE_FILES  "*/barrier_*.py *.java"
 #define LIBRARY_FILES  "*.py *.java *.js *.[ch]"
 
@@ -58,6 +55,24 @@ static void add_sources(struct bundle *out, const struct task *task, const char 
 }
 
 /* ---- the whole lab ---- */
+
+/* Adds the files at and below `path` that count as sources. */
+static void add_listed_sources(struct bundle *out, const struct task *task, const char *path)
+{
+    char *list = utf8_from_file(skeleton_source_path(task, SOURCE_LIST));
+    struct buffer patterns = {0};
+
+    for (struct text rest = text_of(list); rest.length > 0;) {
+        struct text pattern = text_trim(text_take(&rest, '\n'));
+        if (pattern.length > 0 && pattern.bytes[0] != '#') {
+            buffer_add_text(&patterns, pattern);
+            buffer_add_char(&patterns, ' ');
+        }
+    }
+    add_sources(out, task, path, buffer_string(&patterns));
+    buffer_free(&patterns);
+    free(list);
+}
 
 /* The teacher's copies of order.c in the part's folder are solutions, too. Each becomes the skeleton. */
 static void mask_copies(struct bundle *out, const struct task *task, struct text skeleton)
@@ -102,8 +117,8 @@ static void add_rule_task(struct bundle *out, const struct grading *grading)
         add_files(out, PATH_OF("%s/exercises/lib/checker", task->top), "exercises/lib/checker",
                   LIBRARY_FILES);
     }
-    add_sources(out, task, task->cluster != NULL ? "paxos" : task->folder, LAB_FILES);
-    add_sources(out, task, "parte5-chat", LAB_FILES);
+    add_listed_sources(out, task, task->cluster != NULL ? "paxos" : task->folder);
+    add_listed_sources(out, task, "parte5-chat");
     add_sources(out, task, "scenes", "*.scene */order.txt");
 }
 
@@ -130,8 +145,9 @@ void handout_add_lab(struct bundle *out, const struct grading *grading)
         add_sources(out, &grading->task, "parte5-chat", "*.h");
     }
     for (size_t i = 0; i < COUNT_OF(roots); i++) {
-        add_sources(out, &grading->task, roots[i], LAB_FILES);
+        add_listed_sources(out, &grading->task, roots[i]);
     }
+    add_sources(out, &grading->task, TEMPLATES, SKELETON_FILES);
     add_sources(out, &grading->task, RULE_HELPERS, HELPER_FILES); /* the examples there are solutions */
 }
 
