@@ -341,5 +341,19 @@ def test_the_results_of_any_program_that_prints_tap_are_counted():
 
 
 # No sanitizer: this file tests no C.
+def test_the_runner_stores_costs_and_starts_the_slowest_program_first():
+    programs = {f"{name}.py": f"def test_{name}(): pass" for name in ("fast", "slow", "new")}
+    with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as folder:
+        costs = Path(folder, "costs.tsv")
+        rows = ["heading", "1\t1\tfast.py\ttest_fast", "1\t900\tslow.py\ttest_slow", "7\t7\tother.py\t"]
+        costs.write_text("\n".join(rows))
+        out, _ = start(folder, programs, JOBS="1").communicate(timeout=LIMIT)
+        assert re.findall(r"^# (\w+)\.py$", out, re.M) == ["new", "slow", "fast"]
+
+        stored = [row.split("\t") for row in costs.read_text().splitlines()[1:]]
+        assert sorted(row[2] for row in stored) == ["fast.py", "new.py", "other.py", "slow.py"]
+        assert "900.0" not in [row[1] for row in stored]
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
