@@ -19,6 +19,7 @@ static struct profile {
     unsigned slow;       /* the weight of a slow message */
     unsigned slow_share; /* the percentage of slow messages */
     unsigned danger;     /* the percentage of steps at or after which a process is killed */
+    bool types_at_followers;
 } profile;
 
 static void draw_profile(void)
@@ -32,6 +33,7 @@ static void draw_profile(void)
     profile.slow = ONE_OF(10, 50, 200);
     profile.slow_share = ONE_OF(0, 20, 50);
     profile.danger = ONE_OF(10, 20, 40);
+    profile.types_at_followers = world.level->types_at_followers && stores_happens(25);
     if (world.part->is_paxos) {
         profile.sets = ONE_OF(1, 2, 2, 3, 5);
         profile.length = 8 + stores_below(25 * profile.sets);
@@ -111,7 +113,7 @@ static unsigned last_typist;
 /* Two senders are more likely to disagree than one. */
 static void offer_typing(struct draw *draw, unsigned process)
 {
-    if (profile.sets > 0 && world.part->members[process].reads_sets) {
+    if (profile.sets > 0 && (world.part->members[process].reads_sets || profile.types_at_followers)) {
         unsigned weight = process == last_typist ? profile.typing / 4 : profile.typing;
         offer(draw, weight, (struct cluster_step){DO_SET, profile.sets, .to = process}, 0);
     }
