@@ -30,6 +30,7 @@ services:
   help: # what `up` does here
     image: docker.io/library/debian:trixie-slim
     network_mode: none
+    volumes: ["cache:/cache"] # `down -v` skips a volume that only the services of a profile use
     environment:
       LANG: ${LANG:-C.UTF-8}
     command:

@@ -138,8 +138,33 @@ static void await_refusal(struct containers *group, const char *follower)
     }
 }
 
-/* The demo's ACCOUNTS comes from another terminal than that of the servers. The chat has no third write, so
- * that writer is free. */
+/* Two sentences of the client show that the demo's ACCOUNTS differs from that of the servers. */
+static void report_failed_login(struct containers *group)
+{
+    struct buffer answers = {0};
+    const char *accounts = NULL;
+
+    file_read(PATH_OF_ANSWERS(group), ANSWERS_MAX, &answers);
+    struct text answer = text_trim(buffer_text(&answers));
+
+    if (text_contains(answer, text_of(_("this chat requires a password")))) {
+        accounts = "passwords";
+    } else if (text_contains(answer, text_of(_("this chat has no passwords: just log in")))) {
+        accounts = "none";
+    }
+    if (accounts != NULL) {
+        error_set(&group->host.error, ERROR_PROCESS,
+                  "the chat runs with ACCOUNTS=%s. Type: %s run --rm -e ACCOUNTS=%s demo", accounts,
+                  group_compose_command(), accounts);
+    } else {
+        fputs(buffer_string(&answers), stdout);
+        error_set(&group->host.error, ERROR_PROCESS,
+                  "the demo's client could not log in; its output is above");
+    }
+    buffer_free(&answers);
+}
+
+/* The chat has no third write, so that writer is free. */
 static void check_login(struct containers *group)
 {
     struct writer *writer = &group->writers[WRITE_THIRD];
@@ -150,9 +175,7 @@ static void check_login(struct containers *group)
     while (writer->is_running && race_turn(&group->race)) {
     }
     if (!writer->is_running && writer->client.end_status == 1 && group->host.error.code == ERROR_NONE) {
-        error_set(&group->host.error, ERROR_PROCESS,
-                  "the chat refuses the demo's login. Give the demo the ACCOUNTS with which you started the "
-                  "chat, as in: ACCOUNTS=passwords docker compose run --rm demo");
+        report_failed_login(group);
     }
 }
 
@@ -284,15 +307,15 @@ static void add_members(struct containers *group)
 {
     struct tally *tally = &group->race.tally;
 
+    if (group->plan->shares) { /* these servers do not read the faults file */
+        tally->is_shared = true;
+        tally_add_replica(tally, _("volume"));
+        return;
+    }
     for (size_t i = 0; i < group->members.count; i++) {
         if (readiness_of(&group->readiness, i) == MEMBER_IS_READY && reads_faults(group->members.items[i])) {
             race_add_member(&group->race, group->members.items[i]);
         }
-    }
-    if (group->plan->shares) {
-        tally->is_shared = true;
-        tally_add_replica(tally, _("volume"));
-        return;
     }
     for (size_t i = 0; i < group->name_count; i++) {
         if (group_folder_is_running(group->folder, group->names[i])) {

@@ -115,8 +115,7 @@ static void print_exited_members(struct guide *guide)
         }
     }
     if (names.length > 0 && !text_equal(buffer_text(&names), buffer_text(&guide->exited))) {
-        print_sentence(
-            STRING_OF(_("Exited: %s. The last lines of a member's log say why."), buffer_string(&names)));
+        print_sentence(STRING_OF(_("Exited: %s."), buffer_string(&names)));
         suggest(_("Fix the cause, press Ctrl-C, and start again:"), STRING_OF("%s up", guide->compose));
     }
     buffer_free(&guide->exited);
@@ -152,16 +151,19 @@ static void propose_disagreement(void)
                      "SET x 2 in prompt node2. After 3 s, GET x differs."));
 }
 
-/* In Paxos and the chat, the short program needs a role, and forms a group of its own. */
+/* The short Paxos needs a role. The chat's service `short` needs the ports of the running group, so the lab
+ * starts that program. */
 static void suggest_short_program(const struct guide *guide)
 {
-    const char *role = "";
+    const char *command = RUN_SHORT;
 
-    if (guide->plan->applies != MEMBER_NODE) {
-        role = part_is_chat(guide->plan) ? " broker" : " node1";
+    if (part_is_paxos(guide->plan)) {
+        command = RUN_SHORT " node1";
+    } else if (part_is_chat(guide->plan)) {
+        command = "run --rm core play parte5 --short";
     }
     suggest(_("This is the full program. To run short.c, with your edits:"),
-            STRING_OF("%s " RUN_SHORT "%s", guide->compose, role));
+            STRING_OF("%s %s", guide->compose, command));
 }
 
 static void announce(const struct guide *guide)

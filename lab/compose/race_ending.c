@@ -1,7 +1,6 @@
 #include "lab/compose/race_ending.h"
 
 #include "common/base/words.h"
-#include "common/config.h"
 
 static const struct ending {
     const char *part;
@@ -35,38 +34,29 @@ static const struct ending *find_ending(const struct part_plan *plan)
     return NULL;
 }
 
-/* Returns the first member that is down and whose name begins with `prefix`, or NULL. */
-static const char *find_dead(const struct readiness *group, const char *prefix)
-{
-    for (size_t i = 0; i < group->members->count; i++) {
-        const char *name = group->members->items[i];
-        if (strncmp(name, prefix, strlen(prefix)) == 0 && readiness_of(group, i) == MEMBER_IS_DOWN) {
-            return name;
-        }
-    }
-    return NULL;
-}
-
 bool race_lacks_coordinator(const struct readiness *group)
 {
     const struct ending *ending = find_ending(group->plan);
 
-    return ending != NULL && ending->coordinator != NULL && find_dead(group, ending->coordinator) != NULL;
+    return ending != NULL && ending->coordinator != NULL &&
+           readiness_find_dead(group, ending->coordinator) != NULL;
 }
 
-const char *race_compose_command(void)
+void race_suggest_short_program(const struct part_plan *plan)
 {
-    return config_text("LAB_COMPOSE", "docker compose");
+    const char *command = part_is_chat(plan) ? "play parte5" : STRING_OF("demo %s", plan->name);
+
+    printf(_("The full program ran. short.c: docker compose run --rm core %s --short\n"), command);
 }
 
 static void suggest(const char *sentence, const char *verb, const char *service)
 {
-    printf("%s\n  %s %s %s\n", _(sentence), race_compose_command(), verb, service);
+    printf("%s\n  %s %s %s\n", _(sentence), group_compose_command(), verb, service);
 }
 
 static void suggest_failover(const struct ending *ending, const struct readiness *group)
 {
-    const char *dead = find_dead(group, member_settings[group->plan->elects].role);
+    const char *dead = readiness_find_dead(group, member_settings[group->plan->elects].role);
     const char *leader = readiness_leader(group);
 
     if (dead != NULL) {
@@ -87,7 +77,7 @@ void race_ending_print(const struct readiness *group, enum race_outcome outcome)
         suggest(ending->after_kill, "start", ending->service);
     } else if (outcome == RACE_CANNOT_TELL && readiness_lacks_majority(group)) {
         suggest(N_("Without a majority of the acceptors, Paxos decides nothing. To start one:"), "start",
-                find_dead(group, member_settings[MEMBER_ACCEPTOR].role));
+                readiness_find_dead(group, member_settings[MEMBER_ACCEPTOR].role));
     } else if (outcome != RACE_AS_PROMISED) {
         return;
     } else if (ending->service != NULL) {

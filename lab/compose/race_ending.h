@@ -12,7 +12,7 @@ bool race_lacks_coordinator(const struct readiness *group);
 /* Prints nothing after a result that the user must look into first. */
 void race_ending_print(const struct readiness *group, enum race_outcome outcome);
 
-/* "docker compose", with -f for a part's second Compose file. */
-const char *race_compose_command(void);
+/* Says that the demo has run the full program, and how to run short.c. */
+void race_suggest_short_program(const struct part_plan *plan);
 
 #endif

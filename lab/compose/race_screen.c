@@ -291,9 +291,6 @@ enum race_outcome race_screen_end(const struct containers *group, const struct r
     if (missing > 0) {
         race_screen_warn(STRING_OF(_("%u of %u writes did not reach all replicas."), missing,
                                    tally_count_sent(&group->race.tally)));
-        if (!group->cannot_order) {
-            race_screen_warn(_("Either a member is down or slow, or the rule holds commands back."));
-        }
         return RACE_CANNOT_TELL;
     }
     return group->plan->agrees && tally_has_diverged(&group->race.tally) ? RACE_NOT_AS_PROMISED

@@ -19,8 +19,9 @@ struct readiness {
 
     int64_t recovered_us; /* the time by which a member that asks for a state would have asked again */
     int64_t earlier_seq;  /* the last number that the sequencer found at its start */
-    struct member_report *reports; /* for each member; owned */
-    size_t leader;                 /* the member that won the latest election, or SIZE_MAX */
+    struct member_report *reports;   /* for each member; owned */
+    struct member_warning *warnings; /* the last of each member; owned */
+    size_t leader;                   /* the member that won the latest election, or SIZE_MAX */
 };
 
 /* `members` must outlive the readiness. */
@@ -33,13 +34,21 @@ void readiness_add(struct readiness *readiness, const struct group_log *log);
 /* A member that has lost its connection to RabbitMQ is starting again. */
 enum member_state readiness_of(const struct readiness *readiness, size_t member);
 
+/* Returns the first member that is down and whose name begins with `prefix`, or NULL. */
+const char *readiness_find_dead(const struct readiness *readiness, const char *prefix);
+
+/* Returns the latest warning or error of the members in this state, as a line of the log. It is empty if they
+ * have logged none since their start. */
+struct text readiness_last_warning(const struct readiness *readiness, enum member_state state);
+
 /* True if the member has logged its start, and is down now. */
 bool readiness_has_exited(const struct readiness *readiness, size_t member);
 
 /* True if the members have not started yet, because their RabbitMQ does not accept connections. */
 bool readiness_awaits_broker(const struct readiness *readiness);
 
-/* True if each member that runs has lost its connection to RabbitMQ, and no broker is starting. */
+/* True if each member that runs has lost its connection to RabbitMQ, and no broker is starting. In the chat:
+ * if its broker is down. */
 bool readiness_has_lost_broker(const struct readiness *readiness);
 
 /* True if at least half of the acceptors of Paxos are down. */

@@ -15,6 +15,7 @@ import tempfile
 import time
 
 from chat import Chat
+from chat_volume import SharedChat
 from ordem import LIMIT, ROOT, TimeOut, environment_without, lab, program, wait_until
 from parte1_group import Group
 from paxos import Cluster
@@ -116,6 +117,7 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
             screen = group.race(LC_ALL=language)
             assert screen.status == 0 and screen.fits() and screen.winners == ["B", "B", "A"], screen
             assert screen.shows_lesson("parte1") or "as réplicas divergem" in screen.text, screen
+            assert "short.c: docker compose run --rm core demo parte1 --short\n" in screen.text, screen
             assert "FIFO" not in screen.text, "a guarantee that held by luck is shown"
 
         def delays(node):
@@ -185,7 +187,7 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         assert screen.status == 2 and "2 of 2 writes did not reach" in screen.words, screen
         assert screen.winners == [] and "not judged: sequencer." in screen.words, screen
         assert screen.fits() and "docker compose start sequencer" in screen.text, screen
-        assert "judged as slow: sequencer." in lab("compare", **folder.settings)[1]
+        assert "run --rm compare --killed sequencer" in lab("compare", **folder.settings)[1]
 
 
 def test_the_demo_names_a_paused_member():
@@ -200,7 +202,7 @@ def test_the_demo_names_a_paused_member():
             finally:
                 member.process.send_signal(signal.SIGCONT)
             assert screen.status == 2 and f"no answer from {name}." in screen.words, screen
-            assert "unpause" in screen.text and "✗" not in screen.text and not folder.events("send"), screen
+            assert "ps -a" in screen.text and "✗" not in screen.text and not folder.events("send"), screen
 
 
 def long_the_demo_names_a_paused_learner():
@@ -219,9 +221,31 @@ def long_the_demo_names_a_paused_learner():
 def test_the_demo_says_that_a_chat_with_passwords_refuses_its_login():
     with Folder() as folder, Chat(ACCOUNTS="passwords", JWT_SECRET="s" * 32, **folder.settings) as chat:
         screen = folder.race("parte5", SERVERS, is_served=False, **chat.addresses())
-        assert screen.status == 2 and "ACCOUNTS=passwords docker compose run" in screen.words, screen
+        assert screen.status == 2 and "run --rm -e ACCOUNTS=passwords demo" in screen.words, screen
         screen = folder.race("parte5", SERVERS, ACCOUNTS="passwords", **chat.addresses())
         assert screen.shows_lesson("parte5"), screen
+
+
+def test_the_demo_names_only_the_cause_that_it_saw_when_its_login_fails():
+    with Folder() as folder, SharedChat(1, **folder.settings) as chat, socket.socket() as closed:
+
+        def error_of(**settings):
+            settings = chat.addresses() | {"LAB_COMPOSE": "compose -f ha"} | settings
+            screen = folder.race("parte5-ha", ["server1"], is_served=False, **settings)
+            assert screen.status == 2, screen
+            return screen.words
+
+        folder.list_members()
+        for language in "C.UTF-8", "pt_BR.UTF-8":
+            words = error_of(ACCOUNTS="passwords", LC_ALL=language)
+            assert words.endswith("compose -f ha run --rm -e ACCOUNTS=none demo"), words
+
+        closed.bind(("127.0.0.1", 0))
+        words = error_of(BROKER=f"127.0.0.1:{closed.getsockname()[1]}", REQUEST_TIMEOUT_MS="50")
+        assert re.search("no broker at .* could not log in", words) and "ACCOUNTS" not in words, words
+
+        chat.broker.kill()
+        assert error_of().endswith("broker is down. To start it again: compose -f ha start broker")
 
 
 # No sanitizer: the copy is built without sanitizers.
@@ -545,7 +569,7 @@ def test_the_guide_names_a_member_that_has_exited():
                 wait_until(lambda: screen.read_text().endswith("docker compose up\n"), screen.read_text)
             finally:
                 guide.terminate()
-        assert screen.read_text().startswith("Exited: node2. "), screen.read_text()
+        assert screen.read_text().startswith("Exited: node2.\n"), screen.read_text()
 
 
 def long_the_guide_tells_a_slow_broker_from_members_that_do_not_start():
