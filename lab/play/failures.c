@@ -114,21 +114,17 @@ void failures_show_members(struct group *group, struct prompt *prompt)
 void failures_warn_of_sequencer(struct group *group, struct prompt *prompt, const struct member *node)
 {
     const struct member *sequencer = group_find(group, "sequencer");
-    const char *remedy;
 
     if (sequencer == NULL) {
         return;
     }
     if (is_down(sequencer)) {
-        remedy = "restart sequencer";
+        prompt_answer(prompt, "lab: %s\n", _("the sequencer is down: type restart sequencer"));
     } else if (sequencer->paused) {
-        remedy = "resume sequencer";
+        prompt_answer(prompt, "lab: %s\n", _("the sequencer is paused: type resume sequencer"));
     } else if (is_cut_off(group, sequencer) != is_cut_off(group, node)) {
-        remedy = "heal";
-    } else {
-        return;
+        prompt_answer(prompt, "lab: %s\n", _("this node is cut off from the sequencer: type heal"));
     }
-    prompt_answer(prompt, _("lab: no node applies this command until you type %s\n"), remedy);
 }
 
 /* ---- actions ---- */

@@ -23,6 +23,9 @@ static bool is_detail(const struct json_object *event)
     if (field_is(event, "level", "debug")) {
         return !field_is(event, "event", LOG_STEPS);
     }
+    if (field_is(event, "event", "summary")) {
+        return true; /* it would interrupt the user every few seconds */
+    }
     /* The network's faults also hit every heartbeat. Only those that hit a command explain something. */
     if (field_is(event, "level", "info") && field_is(event, "event", "fault")) {
         bool is_listed = field_is(event, "fault", "hold release drop"); /* by transit.h */

@@ -13,7 +13,8 @@ import threading
 
 import pika
 
-from ordem import LIMIT, alive, lab, program, scratch_folder, succeeds, wait_until
+from files import read, write
+from ordem import LIMIT, ROOT, alive, lab, program, scratch_folder, succeeds, wait_until
 from ports import hold_port
 from pseudo_terminal import PseudoTerminal
 from rabbitmq import Broker, shared_broker
@@ -124,7 +125,7 @@ def test_members_are_killed_paused_and_cut_off_and_mistakes_are_explained():
             ("cut node1 node3", "partition node1,node3"),
             ("kill node1 node2", "one member at a time"),
             ("kill sequencer", "kill sequencer"),
-            ("SET x 2", "no node applies this command until you type restart sequencer"),
+            ("SET x 2", "the sequencer is down: type restart sequencer"),
         ):
             expect(play, line, answer)
         assert "settings" not in "".join(play.lines)
@@ -474,6 +475,22 @@ def long_a_broker_for_other_machines_has_a_password():
         with Broker(command=[program("lab"), "broker", "--host", "127.0.0.9", "--port", str(port)]) as broker:
             assert re.fullmatch(rf"amqp://ordem:\w{{12}}@127.0.0.9:{port}", broker.url)
             assert accepts(broker.url) and not accepts(f"amqp://guest:guest@127.0.0.9:{port}")
+
+
+# No sanitizer: a rule is linked with the ordinary build.
+def test_the_standard_error_of_a_member_is_shown_without_its_log():
+    source = read(ROOT, "parte1-multicast/short.c").replace(
+        "node_deliver(", 'fputs("got it", stderr); node_deliver('
+    )
+    rule = read(ROOT, "examples/languages/chain.py").replace(
+        "yield ordem.deliver", 'print("got it"); yield ordem.deliver'
+    )
+    with scratch_folder() as folder:
+        for path in write(folder, "mine.c", "#include <stdio.h>\n" + source), write(folder, "mine.py", rule):
+            with playing("parte1", "--rule", path) as session:
+                expect(session, "SET x 1", "node3 +got it")
+            screen = "".join(session.lines)
+            assert "[node=" not in screen and "total order is violated" not in screen, screen
 
 
 if __name__ == "__main__":
