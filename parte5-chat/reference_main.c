@@ -26,6 +26,12 @@
 
 #define RANKS_FILE_MAX (64 * 1024) /* bytes */
 
+/* The connection of a server whose heartbeat has named the served chat. */
+struct holder {
+    char address[ENVELOPE_ADDRESS_MAX];
+    size_t length; /* 0 for any other server */
+};
+
 struct reference_process {
     struct chat_process process;
     struct zmq_socket servers;
@@ -35,9 +41,11 @@ struct reference_process {
     char path[512];                /* DATA_DIR/ranks.txt */
     char warning[CHAT_REASON_MAX]; /* the text of the last answer about different SERVERS */
 
-    /* The first chat that a heartbeat has named, until no heartbeat names it for a timeout (identity.c). */
+    /* The first chat that a heartbeat has named, until no heartbeat names it for a timeout, or all its
+     * holders have disconnected (identity.c). */
     struct uuid served_chat;
     uint64_t served_until_ms;
+    struct holder holders[SERVERS_MAX + 1]; /* by number */
 
     /* By number: the names in SERVERS, as each server reports them. */
     char server_lists[SERVERS_MAX + 1][MEMBERS_NAMES_MAX];
@@ -138,6 +146,61 @@ static int rank_members(struct reference_process *reference, struct error *error
     return code;
 }
 
+/* ---- the chat that is being served ---- */
+
+/* Returns its id, or an empty text. */
+static struct text served_chat(const struct reference_process *reference)
+{
+    return text_of(clock_monotonic_ms() < reference->served_until_ms ? reference->served_chat.text : "");
+}
+
+static void hear_chat(struct reference_process *reference, struct text address,
+                      const struct chat_message *heartbeat)
+{
+    if (heartbeat->chat_id.length == 0 || identity_differs(heartbeat->chat_id, served_chat(reference))) {
+        return;
+    }
+    text_copy(reference->served_chat.text, sizeof reference->served_chat.text, heartbeat->chat_id);
+    reference->served_until_ms = clock_monotonic_ms() + reference->rule.timeout_ms;
+
+    struct holder *holder = &reference->holders[reference_register(&reference->rule, heartbeat->user, NULL)];
+    memcpy(holder->address, address.bytes, address.length);
+    holder->length = address.length;
+}
+
+static struct text address_of(const struct holder *holder)
+{
+    return (struct text){holder->address, holder->length};
+}
+
+/* A ROUTER reports a closed connection only when it sends. So this function repeats the answer to `rank`,
+ * which changes nothing at a live server. */
+static bool is_connected(struct reference_process *reference, unsigned number)
+{
+    struct chat_message answer = {SERVICE_RANK, .status = STATUS_OK,
+                                  .rank = reference->rule.servers[number - 1].rank};
+    const struct text frames[] = {address_of(&reference->holders[number]), text_of(""),
+                                  process_encode(&reference->process, &answer, CHAT_ANSWER)};
+
+    return zmq_socket_send(&reference->servers, frames, COUNT_OF(frames), NULL) != ERROR_NETWORK;
+}
+
+/* `asker` is the address of the current request, and so needs no test. */
+static bool has_connected_holder(struct reference_process *reference, struct text asker)
+{
+    for (unsigned number = 1; number <= reference->rule.count; number++) {
+        if (text_equal(address_of(&reference->holders[number]), asker)) {
+            return true;
+        }
+    }
+    for (unsigned number = 1; number <= reference->rule.count; number++) {
+        if (reference->holders[number].length > 0 && is_connected(reference, number)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- requests ---- */
 
 static void add_server(struct reference_process *reference, unsigned number, const char *reason)
@@ -235,22 +298,9 @@ static void compare_lists(struct reference_process *reference, unsigned number, 
     text_copy(reference->server_lists[number], MEMBERS_NAMES_MAX, list);
 }
 
-/* Returns the id of the chat that is being served, or an empty text. */
-static struct text served_chat(const struct reference_process *reference)
-{
-    return text_of(clock_monotonic_ms() < reference->served_until_ms ? reference->served_chat.text : "");
-}
-
-static void hear_chat(struct reference_process *reference, struct text id)
-{
-    if (id.length > 0 && !identity_differs(id, served_chat(reference))) {
-        text_copy(reference->served_chat.text, sizeof reference->served_chat.text, id);
-        reference->served_until_ms = clock_monotonic_ms() + reference->rule.timeout_ms;
-    }
-}
-
-static int answer_request(struct reference_process *reference, const struct chat_message *request,
-                          struct chat_message *answer, struct error *error)
+static int answer_request(struct reference_process *reference, struct text address,
+                          const struct chat_message *request, struct chat_message *answer,
+                          struct error *error)
 {
     switch (request->service) {
     case SERVICE_RANK:
@@ -258,13 +308,16 @@ static int answer_request(struct reference_process *reference, const struct chat
     case SERVICE_LIST:
         answer_list(&reference->rule, &answer->list);
         answer->timeout_ms = (int64_t)reference_list_timeout(&reference->rule);
+        if (served_chat(reference).length > 0 && !has_connected_holder(reference, address)) {
+            reference->served_until_ms = 0;
+        }
         answer->chat_id = served_chat(reference);
         return 0;
     case SERVICE_HEARTBEAT:
         if (!reference_heartbeat(&reference->rule, request->user)) {
             return error_set(error, ERROR_FIELD_VALUE, "user: has no rank yet");
         }
-        hear_chat(reference, request->chat_id);
+        hear_chat(reference, address, request);
         return 0;
     default:
         return error_set(error, ERROR_FIELD_VALUE, "service: \"%s\" is not one of the reference server's",
@@ -289,7 +342,7 @@ static void on_frames(struct zmq_socket *socket, const struct text *frames, size
         process_discard(process, &error, "a server");
     } else {
         process_follow(process, frames[count - 1]);
-        code = answer_request(reference, request, &answer, &error);
+        code = answer_request(reference, frames[0], request, &answer, &error);
     }
     if (code != 0) {
         answer = chat_message_refusal(request, error.text);

@@ -97,8 +97,8 @@ static unsigned count_greeting_peers(const struct server *server)
     return count;
 }
 
-/* A chat that was just stopped is still named for a timeout, and a silent peer may hold the chat. In both
- * cases this server only waits. */
+/* A chat whose machine has vanished is still named for a timeout, and a silent peer may hold the chat. In
+ * both cases this server only waits. */
 void server_hear_served_chat(struct server *server, const struct chat_message *list)
 {
     struct replicated_state *state = server->replicated;
@@ -109,10 +109,11 @@ void server_hear_served_chat(struct server *server, const struct chat_message *l
     served->is_known = true;
     text_copy(served->id.text, sizeof served->id.text, list->chat_id);
     served->was_ours |= list->chat_id.length > 0 && text_equal(list->chat_id, identity_of(&server->chat));
-    if (!is_stranger(server) || served->foreign_ms < timeout_ms + state->patience_ms) {
+    if (!is_stranger(server) || served->foreign_ms < state->timeout_ms + state->patience_ms) {
         return;
     }
-    if (count_greeting_peers(server) == server->members.count - 1) {
+    bool is_due = served->foreign_ms >= timeout_ms + state->patience_ms;
+    if (is_due && count_greeting_peers(server) == server->members.count - 1) {
         error_set(
             &error, ERROR_CONFIG,
             "the reference server already serves another chat. To join it, use its SERVERS. To run a second "
@@ -121,11 +122,12 @@ void server_hear_served_chat(struct server *server, const struct chat_message *l
     } else if (!served->is_reported && log_begin(&server->process.log, LOG_WARNING, "elect")) {
         served->is_reported = true;
         log_string(&server->process.log, "state", "waits");
-        log_string(&server->process.log, "reason", "the reference server serves a chat that no peer holds");
+        log_string(&server->process.log, "reason",
+                   N_("the reference server serves a chat that no peer holds"));
         log_string(
             &server->process.log, "message",
-            "to join that chat, check SERVERS; to run a second chat, set BROKER, PROXY and REFERENCE to "
-            "processes of your own");
+            N_("to join that chat, check SERVERS; to run a second chat, set BROKER, PROXY and REFERENCE to "
+               "processes of your own"));
         log_end(&server->process.log);
     }
 }

@@ -326,6 +326,8 @@ def test_the_server_of_a_second_chat_takes_no_requests_from_the_first_chats_brok
 
 def test_a_chat_that_starts_afresh_is_no_stranger_to_its_reference_server():
     with Chat(1) as chat, chat.client() as client:
+        chat.reference.kill()
+        chat.reference = chat.start("reference", HEARTBEAT_TIMEOUT_MS="3600000").ready()
         with Socket(zmq.REQ, chat.reference.endpoint("REFERENCE_PORT")) as reference:
             old = wait_until(lambda: reference.ask("list").get("chat_id"), "the id of the chat")
             chat.servers[1].kill()
@@ -333,6 +335,16 @@ def test_a_chat_that_starts_afresh_is_no_stranger_to_its_reference_server():
             chat.start_server(1)
             wait_until(lambda: reference.ask("list").get("chat_id", old) != old, "the id of the new chat")
         create_ana_and_geral(client)
+
+
+def test_a_leader_on_the_volume_claims_to_accept_writes_only_with_a_broker():
+    with SharedChat(1, start=0) as chat:
+        chat.broker.kill()
+        server = chat.start_server(1)
+        wait_for_words(server, "connect", "waiting for the broker")
+        assert "accepts writes" not in json.dumps(server.events())
+        chat.restart("broker")
+        wait_for_words(server, "connect", "accepts writes now")
 
 
 def test_a_server_with_the_volume_of_another_chat_stops():
