@@ -8,6 +8,7 @@
 #include "common/loop/runtime.h"
 #include "common/net/target.h"
 #include "common/net/zmq/zmq_socket.h"
+#include "parte5-chat/process/members.h"
 #include "parte5-chat/rules/coordination.h"
 #include "parte5-chat/rules/lamport.h"
 #include "parte5-chat/wire/chat_message.h"
@@ -35,6 +36,7 @@ struct chat_process {
     struct discards discards;
     struct peer_watch servers;          /* see process_watch_servers */
     int64_t acked_seq[SERVERS_MAX + 1]; /* by server: the seq of its last logged acknowledgement */
+    const struct chat_members *members; /* names a server's peers in the log; else NULL */
     uv_timer_t tick;
     struct chat_message received;                /* the last decoded message */
     struct buffer encoded;                       /* the last encoded message */
@@ -122,8 +124,7 @@ bool process_receive(struct chat_process *process, enum chat_direction direction
                      const char *from);
 
 /* Logs an outgoing message as the debug event `send`. Its receiver logs `receive` with the same `message_id`,
- * a digest of the bytes. Heartbeats, pings, clients' checks and their answers are left out, so an idle chat
- * logs nothing. */
+ * a digest of the bytes. Heartbeats, pings, clients' checks and their answers are left out. */
 void process_trace_sent(struct chat_process *process, const struct chat_message *message, struct text bytes);
 
 /* Adds a client's write to the current event, without any password or private text. */

@@ -146,6 +146,7 @@ struct server {
     struct server_summary summary;
     struct {
         struct peer_watch leader, broker, proxy;
+        bool awaits_broker; /* this leader has not logged yet that it accepts writes */
     } watches;
     char leader[NAME_MAX_LENGTH + 1]; /* the last leader that this server has logged */
     int64_t followed;                 /* that leader's epoch */
@@ -264,6 +265,8 @@ void server_add_epoch(struct server *server, int64_t epoch);
 
 void server_log_epoch(struct server *server, const char *event, const char *state, int64_t epoch,
                       const char *message);
+
+void server_log_leading(struct server *server);
 
 /* Logs that this server follows `leader`, once for each epoch. */
 void server_log_leader(struct server *server, const char *event, const char *state, int64_t epoch,

@@ -45,6 +45,15 @@ void server_log_leader(struct server *server, const char *event, const char *sta
     }
 }
 
+/* A leader on the shared volume connects to the broker only now. server_watch_relays logs when it has. */
+void server_log_leading(struct server *server)
+{
+    server->watches.awaits_broker = !server->broker_link.is_up;
+    server_log_epoch(server, "elect", "leads", server->replication.epoch,
+                     server->watches.awaits_broker ? N_("leads, and connects to the broker")
+                                                   : N_("accepts writes now"));
+}
+
 /* ---- the broker and the proxy ---- */
 
 /* A paused process keeps its connections, and neither of the two owes a server an answer. So a server notices
@@ -55,6 +64,10 @@ void server_watch_relays(struct server *server, uint64_t passed_ms)
 
     if (server->broker_link.is_up) {
         peer_watch_hear(&server->watches.broker, log, N_("the broker"));
+        if (server->watches.awaits_broker && replication_leads(&server->replication)) {
+            log_say(log, LOG_INFO, "connect", "accepts writes now");
+        }
+        server->watches.awaits_broker = false;
     } else if (server->broker_link.is_wanted) {
         peer_watch_miss(&server->watches.broker, log, passed_ms, PROCESS_CONNECT_MS, N_("the broker"),
                         N_("the broker is gone: no client reaches this server"));
@@ -69,7 +82,7 @@ void server_watch_relays(struct server *server, uint64_t passed_ms)
 
 /* ---- summaries ---- */
 
-/* Level debug has an event for each change, heartbeat and clock round, and so needs no summary. */
+/* No level logs single heartbeats, so only the summary shows them. */
 void server_tick_summary(struct server *server, uint64_t now_ms)
 {
     struct server_summary *summary = &server->summary;
@@ -84,7 +97,7 @@ void server_tick_summary(struct server *server, uint64_t now_ms)
     if (now_ms - summary->since_ms < (hurries ? SUMMARY_BUSY_MS : SUMMARY_IDLE_MS)) {
         return;
     }
-    if (log->options.level == LOG_INFO && log_begin(log, LOG_INFO, "summary")) {
+    if (log_begin(log, LOG_INFO, "summary")) {
         log_int(log, "changes", summary->changes);
         log_int(log, "heartbeats", summary->heartbeats);
         log_int(log, "clock_rounds", summary->clock_rounds);
