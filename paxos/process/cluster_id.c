@@ -242,6 +242,11 @@ static void on_timer(uv_timer_t *timer)
             &process->log, &cluster->quarantine, LOG_WARNING, "recover",
             "waiting for a majority of ACCEPTORS to confirm that the data in %s belongs to their cluster",
             process->folder);
+    } else if (is_late && cluster->value == 0 && process->role->trusts_one_sender) {
+        log_condition_say(
+            &process->log, &cluster->quarantine, LOG_WARNING, "recover",
+            "refuses the learners' reads and writes until a majority of ACCEPTORS reports the cluster id: %s",
+            config_text("ACCEPTORS", ""));
     }
 }
 

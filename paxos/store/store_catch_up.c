@@ -74,7 +74,7 @@ static void serve(struct store_process *store, uint64_t finished)
     }
     store->catch_up.step = SYNC_DONE;
     if (log_begin(&store->process.log, LOG_INFO, "recover")) {
-        log_string(&store->process.log, "message", N_("synchronised, and serves reads"));
+        log_string(&store->process.log, "message", N_("synchronised its data"));
         log_int(&store->process.log, "complete", (int64_t)store->rule.complete);
         log_end(&store->process.log);
     }

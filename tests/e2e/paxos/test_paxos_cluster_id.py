@@ -127,6 +127,8 @@ def test_a_new_store_copies_nothing_before_it_knows_its_cluster():
         assert store.status()["resources"] == 0
         write = {"number": 1, "resource": "x", "data": "old"}
         assert request(store.address, "POST", "/prepare", write, **{"ordem-cluster": str(old_id)})[0] == 503
+        warning = f"reports the cluster id: {cluster.environment()['ACCEPTORS']}"
+        wait_until(lambda: warning in str(store.events("recover")), "a warning that names the acceptors")
 
         cluster.start()
         wait_until(lambda: store.get("/resource/x")[1].get("data") == "old", "the copy")
