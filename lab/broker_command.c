@@ -9,7 +9,6 @@
  *     folder        names the folder with rabbitmqctl       folder PATH
  *     anything else                                         error SENTENCE */
 #include "common/base/words.h"
-#include "common/system/terminal.h"
 #include "lab/options/options.h"
 #include "lab/run/run_host.h"
 
@@ -111,8 +110,9 @@ static void end_line(struct broker_session *session)
 static bool is_input_usable(void)
 {
     bool is_pipe = uv_guess_handle(STDIN_FILENO) == UV_NAMED_PIPE;
+    bool is_foreground_terminal = tcgetpgrp(STDIN_FILENO) == getpgrp(); /* false after setsid, too */
 
-    return is_pipe || (isatty(STDIN_FILENO) && terminal_is_ours());
+    return is_pipe || is_foreground_terminal;
 }
 
 /* Executes the lines that have arrived, without waiting for more. */

@@ -408,19 +408,10 @@ static bool read_key(void)
     return !terminal.hung_up && !is_ctrl_d;
 }
 
-/* The kernel passes a plain line on after Enter. Returns false at the end of input. */
-static bool read_plain_byte(void)
+static void finish_plain_line(void)
 {
-    char byte;
-
-    if (!read_byte(&byte)) {
-        return !terminal.hung_up;
-    }
-    if (byte != '\n') {
-        buffer_add_char(&terminal.plain_line, byte);
-        return true;
-    }
     struct buffer line = terminal.plain_line; /* the owner may close the prompt meanwhile */
+
     terminal.plain_line = (struct buffer){0};
     if (line.length > PLAIN_LINE_MAX) {
         refuse_long_line(PLAIN_LINE_MAX);
@@ -428,6 +419,24 @@ static bool read_plain_byte(void)
         pass_line(buffer_text(&line));
     }
     buffer_free(&line);
+}
+
+/* The kernel passes a plain line on after Enter or Ctrl-D. Returns false at the end of input. */
+static bool read_plain_byte(void)
+{
+    char byte;
+
+    if (!read_byte(&byte)) {
+        if (terminal.hung_up && terminal.plain_line.length > 0) {
+            finish_plain_line();
+        }
+        return !terminal.hung_up;
+    }
+    if (byte == '\n') {
+        finish_plain_line();
+    } else {
+        buffer_add_char(&terminal.plain_line, byte);
+    }
     return true;
 }
 

@@ -109,6 +109,22 @@ def pipe(shell):
     assert shell.tested.answer in shell.file("out") and b"\x1b" not in shell.file("out"), shell.file("out")
 
 
+def pipe_without_enter(shell):
+    """The first Ctrl-D passes the line on, and the second ends the input."""
+    shell.start("{} | tee out")
+    shell.read(shell.tested.greeting)
+    shell.leave(shell.tested.line + CTRL_D + CTRL_D)
+    assert shell.tested.answer in shell.file("out"), shell.file("out")
+
+
+def own_session(shell):
+    shell.start("setsid {} > out 2>&1")
+    shell.read(SHELL_PROMPT)
+    shell.await_file("out", shell.tested.greeting)
+    shell.type(b"sleep 1\necho $((6 * 7)) keys\n")  # the second line waits in the terminal
+    shell.read(b"42 keys")
+
+
 def file(shell):
     shell.start("{} > out")
     shell.await_file("out", shell.tested.greeting)
@@ -215,7 +231,7 @@ def dumb_terminal(shell):
     assert b"\x1b" not in screen, screen
 
 
-HABITS = [pipe, file, grep, head, background, background_on_the_screen, nohup, suspend]
+HABITS = [pipe, pipe_without_enter, file, grep, head, background, background_on_the_screen, nohup, suspend]
 HABITS += [kill_in_the_background, ctrl_d, closed_terminal, dumb_terminal]
 
 
@@ -292,7 +308,7 @@ def long_the_client_of_paxos_as_a_service():
 def long_lab_broker():
     """It starts slowly, and prints only when asked. So only job control is tried."""
     command = [program("lab"), "broker", "--port", "0"]
-    try_habits(Program(command, {}, b"AMQP_URL=", b"folder", b"folder /"), [background, suspend])
+    try_habits(Program(command, {}, b"AMQP_URL=", b"folder", b"folder /"), [background, suspend, own_session])
 
 
 def long_lab_play():
