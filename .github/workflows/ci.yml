@@ -24,7 +24,7 @@ jobs:
         step: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
           && '["lint-changed", "test", "plain", "sample", "address"]'
-          || '["lint", "quick", "long", "address", "thread", "sim", "fuzz"]') }}
+          || '["lint", "test", "plain", "long", "address", "thread", "sim", "fuzz"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -37,7 +37,7 @@ jobs:
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the linters compare with the last release, and the tests build the oldest one
+          fetch-depth: 0 # the linters compare with the last release, and the tests build old ones
       - name: Let git use the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Let ThreadSanitizer start, which needs at most 28 random bits in addresses
