@@ -3,6 +3,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/config.h"
+#include "common/log/log_words.h"
 #include "common/loop/runtime.h"
 #include "common/memory.h"
 #include "common/message.h"
@@ -132,17 +133,17 @@ static void on_signal(struct runtime *runtime, const char *name)
 
 /* ---- printing replies ---- */
 
-/* Returns a node's sentence as a person should read it. Programs may compare the sentence itself, so Parte 3
+/* Appends a node's sentence as a person should read it. Programs may compare the sentence itself, so Parte 3
  * still says "sent", although the sequencer may be down and only the broker has the command. */
-static const char *sentence_for_people(const char *sentence)
+static void add_sentence(struct buffer *out, const char *sentence)
 {
     if (strcmp(sentence, KV_SENT_TO_SEQUENCER) == 0) {
-        return _("queued for the sequencer");
+        buffer_add_string(out, _("queued for the sequencer"));
+    } else if (strcmp(sentence, KV_APPLIED_ALREADY) == 0) {
+        buffer_add_string(out, _("applied here already"));
+    } else {
+        log_words_add(out, text_of(sentence));
     }
-    if (strcmp(sentence, KV_APPLIED_ALREADY) == 0) {
-        return _("applied here already");
-    }
-    return sentence[0] != '\0' ? _(sentence) : sentence;
 }
 
 /* Adds a line with `label` and a member of the reply. Returns false if the reply has no such member. */
@@ -155,7 +156,13 @@ static bool add_line(struct kv_client *client, const char *label, const char *na
     }
     char *text = memory_copy_text(member->text.bytes, member->text.length);
     text_make_printable(text);
-    buffer_add_format(&client->output, "%s%s\n", label, translate ? sentence_for_people(text) : text);
+    buffer_add_string(&client->output, label);
+    if (translate) {
+        add_sentence(&client->output, text);
+    } else {
+        buffer_add_string(&client->output, text);
+    }
+    buffer_add_char(&client->output, '\n');
     free(text);
     return true;
 }

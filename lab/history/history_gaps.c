@@ -1,5 +1,6 @@
 /* Finds the logs that are truncated, doubled or wrongly joined. history_add.c finds the gaps inside a log. */
 #include "common/base/words.h"
+#include "lab/base/arguments.h"
 #include "lab/history/history_steps.h"
 
 #include <inttypes.h>
@@ -177,8 +178,11 @@ static void check_ends(struct history *history)
         }
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
-        const struct process *process = &history->processes[p];
+        struct process *process = &history->processes[p];
         struct text name = history_process_name(history, p);
+        bool ends_without_reason =
+            !history->running && process->life_count > 0 && !process->stopped && !process->last_life->crashed;
+        process->ends_abruptly = ends_without_reason && is_torn(history, process);
         if (process->role != ROLE_REPLICA) {
             continue;
         }
@@ -189,14 +193,22 @@ static void check_ends(struct history *history)
                                 "LOG_LEVEL was quieter than info",
                                 (int)name.length, name.bytes);
         }
-        bool ends_without_reason = !process->stopped && !process->last_life->crashed;
-        if (history->running || !ends_without_reason || is_torn(history, process)) {
-            continue;
-        }
-        if (has_stop[process->format]) {
+        if (ends_without_reason && !is_torn(history, process) && has_stop[process->format]) {
+            process->ends_abruptly = true;
             history_add_problem(history, p, true,
-                                "%.*s's log has no stop event, unlike the others: it may be truncated",
+                                "%.*s's log has no stop event, unlike the others: it may be truncated; if it "
+                                "was killed, add --killed",
                                 (int)name.length, name.bytes);
+        }
+    }
+}
+
+void history_suggest_kills(const struct history *history, struct buffer *options)
+{
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        if (history->processes[p].ends_abruptly) {
+            buffer_add_string(options, " --killed ");
+            argument_quote(history_process_name(history, p).bytes, options);
         }
     }
 }

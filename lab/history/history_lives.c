@@ -243,6 +243,25 @@ static void match_interventions(struct history *history)
     }
 }
 
+/* No line tells a killed process from a truncated log. Only the user knows. */
+static void declare_kill(struct history *history, const char *name)
+{
+    uint32_t process = names_find(&history->process_names, text_of(name));
+    struct life *last = process != NAMES_NONE ? history->processes[process].last_life : NULL;
+
+    if (last == NULL) {
+        history_add_problem(history, HISTORY_NONE, false,
+                            "--killed %s has no effect: no process in these logs has that name", name);
+    } else if (last->left) {
+        history_add_problem(history, process, false,
+                            "--killed %s has no effect: its log ends with a stop event", name);
+    } else if (!last->crashed) {
+        last->crashed = true;
+        history_add_problem(history, process, false,
+                            "%s counts as crashed at the end of its log, because of --killed", name);
+    }
+}
+
 /* A process that starts again without a stop has crashed. */
 static void date_crash(struct history *history, struct life *life)
 {
@@ -277,6 +296,9 @@ void history_find_lives(struct history *history)
         }
     }
     match_interventions(history);
+    for (const char *const *name = history->killed; name != NULL && *name != NULL; name++) {
+        declare_kill(history, *name);
+    }
     for (size_t i = 0; i < history->life_count; i++) {
         date_crash(history, &history->lives[i]);
     }

@@ -28,6 +28,7 @@ struct log_sources {
     unsigned partial_groups;       /* groups of the patterns that cannot identify commands */
     bool skips_sends;              /* only the deliveries tell the commands apart */
     size_t cut_width;              /* see log_line_reader */
+    const char *const *killed;     /* see struct history */
     bool has_requests;             /* `request` and `leave` are about a critical section */
 };
 

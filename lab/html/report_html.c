@@ -85,9 +85,10 @@ static int close_file(struct report_html *html, int code, struct error *error)
 
 /* ---- a run ---- */
 
-static int add_logs(struct report_html *html, const char *argument, struct error *error)
+static int add_logs(struct report_html *html, const char *argument, struct report_kills *kills,
+                    struct error *error)
 {
-    struct report report = {0};
+    struct report report = {.sources.killed = kills != NULL ? kills->declared : NULL};
     int code = log_sources_add(&report.sources, argument, error);
 
     if (code == 0) {
@@ -98,6 +99,9 @@ static int add_logs(struct report_html *html, const char *argument, struct error
     }
     if (code == 0) {
         html_put_run(html->out, html->runs++, report_html_name(argument), &report);
+    }
+    if (code == 0 && kills != NULL) {
+        history_suggest_kills(&report.history, &kills->suggested);
     }
     report_free(&report);
     return code;
@@ -114,7 +118,8 @@ int report_html_write(const char *path, const char *name, const struct report *r
     return close_file(&html, 0, error);
 }
 
-int report_html_write_logs(const char *path, char *const *logs, int count, struct error *error)
+int report_html_write_logs(const char *path, char *const *logs, int count, struct report_kills *kills,
+                           struct error *error)
 {
     struct report_html html;
     int code = open_file(&html, path, error);
@@ -123,7 +128,7 @@ int report_html_write_logs(const char *path, char *const *logs, int count, struc
         return code;
     }
     for (int i = 0; code == 0 && i < count; i++) {
-        code = add_logs(&html, logs[i], error);
+        code = add_logs(&html, logs[i], kills, error);
     }
     return close_file(&html, code, error);
 }
@@ -185,14 +190,14 @@ static int add_runs(struct report_html *html, const struct matrix *matrix, const
 
     for (size_t i = 0; i < count; i++) {
         names_number(&added, text_of(directories[i]));
-        add_logs(html, directories[i], NULL);
+        add_logs(html, directories[i], NULL, NULL);
     }
     for (size_t r = 0; r < matrix->row_count; r++) {
         for (size_t c = 0; code == 0 && c < PROMISE_COUNT; c++) {
             const char *proof = matrix->rows[r].cells[c].proof.directory;
             if (proof != NULL && names_find(&added, text_of(proof)) == NAMES_NONE) {
                 names_number(&added, text_of(proof));
-                code = add_logs(html, proof, error);
+                code = add_logs(html, proof, NULL, error);
             }
         }
     }

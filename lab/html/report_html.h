@@ -9,8 +9,15 @@
 #include "lab/report/matrix.h"
 #include "lab/report/report.h"
 
-/* Judges the logs in each folder or file, and writes a report of these runs. */
-int report_html_write_logs(const char *path, char *const *logs, int count, struct error *error);
+/* The processes whose logs have no stop event. */
+struct report_kills {
+    const char *const *declared; /* by --killed; ends with NULL */
+    struct buffer suggested;     /* the others, from history_suggest_kills; the caller frees it */
+};
+
+/* Judges the logs in each folder or file, and writes a report of these runs. `kills` may be NULL. */
+int report_html_write_logs(const char *path, char *const *logs, int count, struct report_kills *kills,
+                           struct error *error);
 
 /* Writes a whole report of one run. */
 int report_html_write(const char *path, const char *name, const struct report *report, struct error *error);

@@ -251,7 +251,7 @@ static void cite_drill(const struct drill *drill, struct verdict *verdict)
 static const char *suspect_machine(const struct drill *drill, const struct run_options *run)
 {
     if (!drill->coordinator && !drill->was_answering) {
-        return _("no command was answered before the kill either: the machine may be overloaded");
+        return _("no command was answered before the kill either: run again");
     }
     if (run_expects_answers(run) && run->was_slow) {
         return _("some commands got no answer, but the machine delayed the members at that time");
@@ -296,8 +296,7 @@ static const char *suspect_luck(const struct drill *drill, const struct run_opti
         return NULL;
     }
     if (killed->lives[0].delivery_count == 0) {
-        return _("the killed replica had delivered nothing yet, so it had nothing to lose: the machine may "
-                 "be overloaded");
+        return _("the killed replica had delivered nothing yet, so it had nothing to lose: run again");
     }
     /* A part that promises to survive may recover by delivering all commands again. */
     if (!part_plan_keeps(part_plan_find(run->part), PROMISE_NODE) &&
@@ -340,8 +339,7 @@ static const char *measure_drill(struct drill *drill, const struct run_options *
         return NULL;
     }
     if (ended_cut_off(drill->history, judgement)) {
-        return _("a member stopped while it was cut off from its broker or its peers: the machine may be "
-                 "overloaded");
+        return _("a member stopped while it was cut off from its broker or its peers: run again");
     }
     return drill->served ? suspect_luck(drill, run) : suspect_machine(drill, run);
 }

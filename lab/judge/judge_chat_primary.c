@@ -138,7 +138,8 @@ void judge_one_primary(struct judging *judging, struct verdict *verdict)
                       "a replaced primary accepted and acknowledged %" PRIu64 " write",
                       "a replaced primary accepted and acknowledged %" PRIu64 " writes");
     } else if (unclear) {
-        verdict_doubt(verdict, _("the machines' clocks do not show which write was accepted first"));
+        verdict_doubt(verdict, _("the machines' clocks do not show which write was accepted first: run the "
+                                 "servers on one machine"));
     } else {
         verdict_count(verdict, history->election_count, "%zu epoch, and no replaced primary accepted a write",
                       "%zu epochs, and no replaced primary accepted a write");

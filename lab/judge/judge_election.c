@@ -131,11 +131,11 @@ static void doubt_unless_settled(const struct election *election, struct verdict
     if (history->running) {
         reason = _("{1}; if a node has failed, log its stop");
     } else if (history->incomplete) {
-        reason = _("{1}, but a log is incomplete");
+        reason = _("{1}, but a log is incomplete: pass the whole logs");
     } else if (history->untimed) {
         reason = _("{1}, but the lines do not show which node stopped first: add the group time");
     } else if (ends_in_shutdown(election)) {
-        reason = _("{1}, but the nodes stopped during an election");
+        reason = _("{1}, but the nodes stopped during an election: let them run longer");
     } else {
         return;
     }
@@ -246,7 +246,7 @@ void judge_highest_leads(struct judging *judging, struct verdict *verdict)
     if (!led) {
         verdict_exempt(verdict, _("no live node follows a leader"));
     } else if (verdict->count == 0 && without_log.length > 0) {
-        verdict_doubt_that(verdict, _("the log of the leader {1} is not among the files"),
+        verdict_doubt_that(verdict, _("the log of the leader {1} is not among the files: add it"),
                            the_text(without_log));
     } else {
         buffer_add_string(&verdict->finding, verdict->count > 0 ? _("the leader is not the highest node")

@@ -104,7 +104,7 @@ static void doubt_overlap(struct verdict *verdict, const struct visit *earlier, 
             _("the lines have no time of day, so they do not show who was inside together: add the group "
               "time");
     } else if (earlier->inside != earlier->outside) {
-        reason = _("{1} logged no leave event before {2} entered");
+        reason = _("{1} logged no leave event before {2} entered: log leave before each release");
     }
     verdict_doubt_that(verdict, reason, the_writer(earlier->enter), the_writer(later->enter));
 }
@@ -217,7 +217,8 @@ void judge_entry(struct judging *judging, struct verdict *verdict)
     if (!asked && !history->trusted) {
         verdict_exempt(verdict, _("no log has a request event"));
     } else if (verdict->count == 0 && still_waiting != HISTORY_NONE) {
-        verdict_doubt_that(verdict, _("{1} still waits to enter"), the_writer(still_waiting));
+        verdict_doubt_that(verdict, _("{1} still waits to enter: judge again after the nodes log stop"),
+                           the_writer(still_waiting));
     } else {
         verdict_conclude(verdict, "%" PRIu64 " client never got in", "%" PRIu64 " clients never got in",
                          _("every client that asked got in"));

@@ -65,8 +65,8 @@ void judge_no_duplicates(struct judging *judging, struct verdict *verdict)
         find_duplicates(judging, &judging->history->lives[i], verdict);
     }
     if (verdict->count == 0 && judging->history->has_copies) {
-        verdict_doubt(verdict,
-                      _("a deliver line occurs twice: either the line or the delivery was repeated"));
+        verdict_doubt(verdict, _("a deliver line occurs twice: either the line or the delivery was repeated; "
+                                 "pass the original logs, each once"));
         return;
     }
     verdict_conclude(verdict, "%" PRIu64 " delivery repeats an earlier one",
@@ -94,6 +94,9 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
     if (sender != history_command_at(history, first)->sender) {
         verdict_explain(verdict, _(" with another sender, {1}"), the_name(sender));
     }
+    buffer_add_string(&verdict->story,
+                      _(". The usual causes of two commands with one id are a repeated curl with the same "
+                        "timestamp, or an acknowledgement that was copied from a command"));
 }
 
 /* Counts each altered command once, although many lines may contradict its first. */
@@ -142,14 +145,15 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
         verdict_count(verdict, verdict->count,
                       "%" PRIu64 " command was altered, or delivered without being sent",
                       "%" PRIu64 " commands were altered, or delivered without being sent");
+    } else if (unlogged > 0 && judging->judgement->inherited_seq > 0) {
+        verdict_doubt_inherited(verdict, judging->judgement->inherited_seq);
     } else if (unlogged > 0) {
         verdict->outcome = OUTCOME_UNKNOWN;
-        verdict_count(
-            verdict, unlogged,
-            "%" PRIu64
-            " delivered command has no send line: the line is missing, or the command was invented",
-            "%" PRIu64
-            " delivered commands have no send line: lines are missing, or the commands were invented");
+        verdict_count(verdict, unlogged,
+                      "%" PRIu64 " delivered command has no send line: the line is missing, or the command "
+                      "was invented; log each send",
+                      "%" PRIu64 " delivered commands have no send line: lines are missing, or the commands "
+                      "were invented; log each send");
     } else {
         buffer_add_string(&verdict->finding, _("every command delivered was sent, and arrived unaltered"));
     }

@@ -367,17 +367,19 @@ static void conclude(const struct judging *judging, const struct read_check *che
                       "%zu answered GET has no \"value\": log null for a key that is not set",
                       "%zu answered GETs have no \"value\": log null for a key that is not set");
     } else if (unlogged != NAMES_NONE) {
-        verdict_doubt_that(verdict, _("{1} was read, but no log has a SET of that value"),
-                           the_value(unlogged));
+        verdict_doubt_that(
+            verdict, _("{1} was read, but no log has a SET of that value: pass all logs, or start afresh"),
+            the_value(unlogged));
     } else if (undecided != NULL) {
         struct text key = history_text(judging->history, undecided->accesses->key);
         verdict->outcome = OUTCOME_UNKNOWN;
-        buffer_add_format(
-            &verdict->finding,
-            ngettext("the search gave up on %zu of %zu key, %.*s: too many orders are possible",
-                     "the search gave up on %zu of %zu keys, %.*s among them: too many orders are possible",
-                     check->key_count),
-            undecided_count, check->key_count, (int)key.length, key.bytes);
+        buffer_add_format(&verdict->finding,
+                          ngettext("the search gave up on %zu of %zu key, %.*s: too many orders are "
+                                   "possible; use more keys, or fewer clients",
+                                   "the search gave up on %zu of %zu keys, %.*s among them: too many orders "
+                                   "are possible; use more keys, or fewer clients",
+                                   check->key_count),
+                          undecided_count, check->key_count, (int)key.length, key.bytes);
     } else {
         verdict_count(verdict, check->reads, "the one read fits an order of the operations on its key",
                       "all %zu reads fit one order of the operations on their key");
@@ -394,7 +396,9 @@ void judge_linearizable(struct judging *judging, struct verdict *verdict)
     if (check.reads + check.valueless == 0) {
         verdict_exempt(verdict, _("no log shows what a client read"));
     } else if (judging->history->operations_unclear) {
-        verdict_doubt(verdict, _("the clients' log is incomplete, or in several files"));
+        verdict_doubt(
+            verdict,
+            _("the clients' log is incomplete, or in several files: let all clients write to one file"));
     } else if (check.unknown_effect != HISTORY_NONE) {
         verdict_doubt_effect(verdict, check.unknown_effect);
     } else {

@@ -217,7 +217,8 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
                       "in %" PRIu64 " case, a number was reused, skipped or out of order",
                       "in %" PRIu64 " cases, a number was reused, skipped or out of order");
     } else if (!whole) {
-        verdict_doubt(verdict, _("the logs do not show the numbers of all commands"));
+        verdict_doubt(verdict,
+                      _("the logs do not show the numbers of all commands: log seq with each delivery"));
     } else {
         verdict_count(verdict, history->numbered_count, "%zu command has a unique number, without gaps",
                       "%zu commands have unique numbers, without gaps");

@@ -32,7 +32,8 @@ void verdict_cite_lines(struct verdict *verdict, const uint32_t *events, size_t 
 void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
 {
     if (command_is_set(&verdict->history->commands[command])) {
-        verdict_doubt_that(verdict, _("the logs do not show the value that a SET wrote to {1}"),
+        verdict_doubt_that(verdict,
+                           _("the logs do not show the value that a SET wrote to {1}: log the field value"),
                            the_name(verdict->history->commands[command].key));
         return;
     }
@@ -46,6 +47,12 @@ void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
         verdict, _("the effect of command {1} is unknown: log its key, its value, and one of the types {2}"),
         the_text(names_text(&verdict->history->uuids, command)), the_text(buffer_text(&types)));
     buffer_free(&types);
+}
+
+void verdict_doubt_inherited(struct verdict *verdict, int64_t seq)
+{
+    verdict_doubt_that(verdict, _("the commands up to number {1} are from an earlier run: start afresh"),
+                       the_count(seq));
 }
 
 const char *verdict_sign(const struct verdict *verdict)
@@ -70,8 +77,8 @@ void verdict_doubt_lost_link(struct verdict *verdict, const struct lost_link *li
     verdict_doubt_that(verdict,
                        lost_link_is_from_broker(link)
                            ? _("{1} stopped while its link to the broker was down, so the logs cannot show "
-                               "whether a command was lost")
+                               "whether a command was lost: restore the link before you stop")
                            : _("{1} stopped while its link to a peer was down, so the logs cannot show "
-                               "whether a command was lost"),
+                               "whether a command was lost: restore the link before you stop"),
                        the_process(link->process));
 }

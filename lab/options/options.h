@@ -12,6 +12,8 @@
 #define EXIT_CANNOT_TELL 2
 #define EXIT_INTERRUPTED 130
 
+#define KILLED_MAX 128
+
 #define HELP_COLUMN 22 /* where the descriptions of --help begin */
 
 struct lab_options {
@@ -20,6 +22,7 @@ struct lab_options {
     bool help, json, colour, prints_all;
     const char *shiviz, *lines, *again; /* NULL if not given */
     bool expected[GUARANTEE_COUNT];     /* --expect */
+    const char *killed[KILLED_MAX + 1]; /* ends with NULL */
     struct run_options run;
     struct demo_sizes sizes;
     unsigned seeds; /* 0: the default */

@@ -45,7 +45,8 @@ static void a_search_that_gives_up_leaves_the_verdict_unknown(void **state)
     const struct verdict *verdict = verdict_of(&made);
     assert_int_equal(verdict->outcome, OUTCOME_UNKNOWN);
     assert_text_equal(buffer_text(&verdict->finding),
-                      TEXT("the search gave up on 1 of 1 key, x: too many orders are possible"));
+                      TEXT("the search gave up on 1 of 1 key, x: too many orders are possible; use more "
+                           "keys, or fewer clients"));
     made_end(&made);
 }
 

@@ -31,7 +31,12 @@ enum rule_function {
 extern unsigned checks_called;
 
 /* Freed memory is filled with this byte. */
-#define CHECKS_FREED 0xDB
+#define CHECKS_FREED       0xDB
+
+/* Memory from malloc is filled with this one. A large block has fresh pages of zeros, as in a real process.
+ */
+#define CHECKS_FRESH       0xA5
+#define CHECKS_LARGE_BLOCK (256 * 1024)
 
 /* Gives static variables their initial values, as in a new process. The first call must precede their first
  * use. */

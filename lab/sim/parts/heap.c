@@ -15,13 +15,10 @@
 
 #define HEAP_SIZE    ((size_t)1 << 30) /* address space; a run touches about a megabyte */
 #define GRANULE      16
-#define LARGE_BLOCK  (256 * 1024)
 #define POISONED_MAX 256  /* bytes of a freed block that are overwritten */
 #define NULL_PAGE    4096 /* an address below this one is a member of a null pointer */
 
-/* Memory from malloc is filled with this byte, as with glibc's M_PERTURB. */
-#define FRESH         0xA5
-#define FRESH_POINTER (UINTPTR_MAX / 0xFF * FRESH)
+#define FRESH_POINTER (UINTPTR_MAX / 0xFF * CHECKS_FRESH)
 
 static char *heap;
 static size_t heap_used;
@@ -44,10 +41,10 @@ static _Noreturn void crash(const char *reason)
     abort();
 }
 
-/* A large block always gets fresh pages of zeros, as in a real process. */
+/* A large block always gets zeros. */
 static void *allocate(size_t size, int filling)
 {
-    size_t unit = size < LARGE_BLOCK ? GRANULE : (size_t)getpagesize();
+    size_t unit = size < CHECKS_LARGE_BLOCK ? GRANULE : (size_t)getpagesize();
     size_t at = (heap_used + GRANULE + unit - 1) & ~(unit - 1);
 
     if (heap == MAP_FAILED || size >= HEAP_SIZE || at + size + unit >= HEAP_SIZE) {
@@ -57,7 +54,7 @@ static void *allocate(size_t size, int filling)
     memcpy(heap + at - GRANULE, &size, sizeof size);
     memset(usable + at / GRANULE, GRANULE, size / GRANULE);
     usable[(at + size) / GRANULE] = size % GRANULE;
-    if (size < LARGE_BLOCK || madvise(heap + at, size, MADV_DONTNEED) != 0) {
+    if (size < CHECKS_LARGE_BLOCK || madvise(heap + at, size, MADV_DONTNEED) != 0) {
         memset(heap + at, filling, size);
     }
     return heap + at;
@@ -87,7 +84,7 @@ static size_t block_size(const void *block)
 
 void *__wrap_malloc(size_t size)
 {
-    return allocate(size, FRESH);
+    return allocate(size, CHECKS_FRESH);
 }
 
 void __wrap_free(void *block)
@@ -107,7 +104,7 @@ void *__wrap_realloc(void *old, size_t size)
     if (old != NULL && heap_offset(old) >= HEAP_SIZE) {
         return realloc(old, size);
     }
-    void *block = allocate(size, FRESH);
+    void *block = allocate(size, CHECKS_FRESH);
     if (old != NULL) {
         size_t old_size = block_size(old);
         memcpy(block, old, MIN(old_size, size));

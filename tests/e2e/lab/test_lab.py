@@ -275,7 +275,7 @@ def test_each_command_has_its_own_help():
 
     assert "--kill" in helps["run"]
     for other in ["compare", "try", "broker"] + (["grade"] if HAS_COURSE else []):
-        assert "--kill" not in helps[other], other
+        assert "--kill " not in helps[other], other
 
 
 def test_options_without_effect_are_reported():

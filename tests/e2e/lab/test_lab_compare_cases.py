@@ -71,7 +71,7 @@ def test_the_saved_cases_get_their_verdicts_and_causes():
         ("clients-only", 2, "delivery", "unknown", "no node's log"),
         ("nothing-delivered", 2, "total_order", "unknown", "deliver event"),
         ("killed-sender", 0, "delivery", "holds", "reliable delivery"),
-        ("still-running", 1, "delivery", "unknown", "in transit"),
+        ("still-running", 1, "delivery", "unknown", "judge again later"),
         ("installed-state", 2, "delivery", "unknown", ""),
         ("read-without-value", 2, "linearizable_reads", "unknown", 'no "value"'),
         ("one-and-one-point-zero", 0, "no_creation", "holds", ""),
@@ -110,7 +110,7 @@ def test_a_running_group_has_commands_in_transit():
     assert found["running"] and found["status"] == 2 and not found["problems"], found
     assert not found["differences"], found
     for name in ("delivery", "convergence"):
-        assert found[name]["so_far"] and "in transit" in found[name]["finding"], found
+        assert found[name]["so_far"] and "judge again later" in found[name]["finding"], found
 
     status, out, _ = lab("compare", "-", input=log(held + "; b deliver a1").encode())
     assert status == 0 and re.search(r"\(✓\) total order +so far: ", out) and " ✓" not in out, out
@@ -131,7 +131,7 @@ def test_held_and_dropped_messages_are_causes():
     held = 'a start; b start; a send a1; a deliver a1; b fault a1 fault="hold"'
     dropped = held + '; b fault a1 fault="drop"'
     for part in "parte1", "parte2":
-        assert "in transit" in judge(text=log(held, part))["delivery"]["finding"]
+        assert "judge again later" in judge(text=log(held, part))["delivery"]["finding"]
         assert "network lost" in judge(text=log(dropped, part))["delivery"]["story"]
     recoverable = judge(text=log(dropped, "parte3"))
     assert recoverable["status"] == 2 and "may still recover" in recoverable["delivery"]["finding"]
@@ -148,7 +148,7 @@ def test_a_command_that_is_dropped_before_the_sequencer_is_lost():
     ), verdict
 
     only_a_copy = dropped + "; s send a1 seq=1"
-    assert "in transit" in judge(text=log(only_a_copy, "parte3"))["delivery"]["finding"]
+    assert "judge again later" in judge(text=log(only_a_copy, "parte3"))["delivery"]["finding"]
 
 
 BROKER = 'link="consumer" broker="host:5672"'
