@@ -76,8 +76,10 @@ static void count_direct(const struct history *history, struct price *price)
 /* A student's rule may send messages of its own, such as acknowledgements. */
 static void count_rule_messages(const struct history *history, struct price *price)
 {
-    int64_t sent = count_lines(history, ROLE_REPLICA, EVENT_RULE_SEND);
-    int64_t received = count_lines(history, ROLE_REPLICA, EVENT_RULE_RECEIVE);
+    int64_t sent = count_lines(history, ROLE_REPLICA, EVENT_RULE_SEND) +
+                   count_lines(history, ROLE_AUXILIARY, EVENT_RULE_SEND);
+    int64_t received = count_lines(history, ROLE_REPLICA, EVENT_RULE_RECEIVE) +
+                       count_lines(history, ROLE_AUXILIARY, EVENT_RULE_RECEIVE);
 
     if (sent + received == 0) {
         return;

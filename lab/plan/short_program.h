@@ -7,6 +7,9 @@
 #define SHORT_STUCK_SIGNAL  SIGPROF    /* ends a process that hangs in a loop or a call */
 #define SHORT_PART_VARIABLE "LAB_PART" /* the field `part` of a process's first log line */
 
+/* The receiver_id of a datagram, in a part whose messages usually go through the broker. */
+#define SHORT_MULTICAST_RECEIVER "(multicast)"
+
 /* Describes the processes of a part's short program. */
 struct part_plan short_plan_of(const struct part_plan *full);
 

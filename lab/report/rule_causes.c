@@ -79,6 +79,12 @@ static bool introduces_command(const struct history *history, uint32_t number)
     if (line->command == HISTORY_NONE || history->commands[line->command].sender_process != line->process) {
         return false;
     }
+    /* A short program logs no send for a command inside a control message. Its receiver may be the first to
+     * log one. */
+    const struct process *node = &history->processes[line->process];
+    if (node->is_short && node->name != history->commands[line->command].sender) {
+        return false;
+    }
     return number <= history->commands[line->command].send_event &&
            number <= history_delivery(history, line->process, line->command);
 }

@@ -22,6 +22,7 @@
 #define SIGNAL_STACK    (256 * 1024)
 
 int crash_report_frames = CRASH_REPORT_FRAMES;
+bool crash_report_omits_main;
 
 static int find_load_address(struct dl_phdr_info *program, size_t size, void *address)
 {
@@ -85,7 +86,8 @@ static void print_frames(FILE *lines)
 
     while (shown < crash_report_frames && fscanf(lines, " %255[^\n] %255[^\n]", function, place) == 2) {
         char *colon = strrchr(place, ':');
-        if (colon == place + strlen(file) && strncmp(place, file, strlen(file)) == 0) {
+        bool is_omitted = crash_report_omits_main && strcmp(function, "main") == 0;
+        if (!is_omitted && colon == place + strlen(file) && strncmp(place, file, strlen(file)) == 0) {
             long line = strtol(colon + 1, NULL, 10);
             fprintf(stderr, "%s:%ld: %s()\n", file, line, function);
             record_line(file, line);
