@@ -98,20 +98,13 @@ static bool warn_of_old_program(const struct part_plan *plan, const char *build)
 
 /* ---- an edit of short.c ---- */
 
-/* The user works on short.c if it differs from Ordem's, or if they have saved and built it after the full
- * program. */
-static bool works_on_short_program(const struct part_plan *plan, const char *build)
+static bool has_edited_short_program(const struct part_plan *plan)
 {
-    const char *name = part_plan_program(plan);
-    const char *full = PATH_OF("%s/%s", build, name);
     char top[PATH_MAX];
 
-    if (!run_find_sources(top, sizeof top)) {
-        return false;
-    }
-    const char *source = PATH_OF("%s/%s/short.c", top, part_plan_folder(plan));
-    return short_source_is_edited(source, name) ||
-           (is_newer(source, full) && is_newer(PATH_OF("%s-short", full), full));
+    return run_find_sources(top, sizeof top) &&
+           short_source_is_edited(PATH_OF("%s/%s/short.c", top, part_plan_folder(plan)),
+                                  part_plan_program(plan));
 }
 
 /* getopt_long has changed the order of argv, but the kernel has the words as the user typed them. */
@@ -156,7 +149,7 @@ bool program_notice_print(const struct program_use *use)
     }
     fflush(stdout);
     bool is_old = !use->is_rebuilt && warn_of_old_program(use->plan, build);
-    bool means_short = !use->names_rule && works_on_short_program(use->plan, build);
+    bool means_short = !use->names_rule && has_edited_short_program(use->plan);
     if (means_short) {
         warn_of_short_program(use);
     }

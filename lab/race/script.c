@@ -66,7 +66,8 @@ bool script_race_with_holds(struct race *race)
         return false;
     }
     race_await_writes(race, race->step_ms);
-    return true;
+    /* A typed write gets no answer. Only its arrival shows that there was a race. */
+    return !race->plan->is_short || tally_last_replica(&race->tally)->steps > 0;
 }
 
 void script_race_freely(struct race *race)
@@ -149,7 +150,8 @@ static bool lose_held_message(struct race *race)
 static bool start_third_write(struct race *race, enum run_experiment experiment, const char *sender)
 {
     if (experiment == EXPERIMENT_LOSS) {
-        return race->has_own_rule ? lose_held_message(race) : lose_next_message(race, sender);
+        return race->has_own_rule || race->hides_logs ? lose_held_message(race)
+                                                      : lose_next_message(race, sender);
     }
     if (experiment == EXPERIMENT_CRASH && !race->group->remove_leader(race)) {
         return false;

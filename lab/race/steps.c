@@ -29,8 +29,11 @@ static void observe_rule(struct race *race, const struct json_object *line)
     bool is_trigger = text_is(json_object_text(line, "event"), "trigger");
     bool keeps_command = is_trigger && text_is(json_object_text(line, "reason"), "submit");
 
-    race->is_indirect |= keeps_command || json_object_text(line, "receiver_id").length > 0;
     race->uses_timer |= is_trigger && text_is(json_object_text(line, "reason"), "timer");
+    if (race->plan->agrees) {
+        return;
+    }
+    race->is_indirect |= keeps_command || json_object_text(line, "receiver_id").length > 0;
 
     /* The original rules of parts 1 and 2 do none of this. */
     bool is_stamped = json_object_text(line, "stamp").length > 0;
@@ -48,9 +51,7 @@ void race_read_log_line(struct race *race, const struct json_object *line)
             race->members[i].is_unaware = false;
         }
     }
-    if (!race->plan->agrees) {
-        observe_rule(race, line);
-    }
+    observe_rule(race, line);
     held_list_read(&race->held, line);
     tally_add(&race->tally, line);
 }

@@ -46,6 +46,7 @@ struct race {
     const char *leader; /* the replica that sends all writes, and so receives none; or NULL */
     unsigned copies;    /* of a write that a replica receives: a learner gets one from each acceptor */
     bool has_own_rule;  /* the nodes may run any algorithm; their logs can also show that */
+    bool hides_logs;    /* no terminal shows the members' lines */
     uint64_t step_ms;   /* the usual limit of a step */
     uint64_t now_ms;
     bool is_stalled; /* a member is stopped, or waits for a disk */
@@ -56,9 +57,9 @@ struct race {
     bool was_reversed; /* the last replica received the racing writes in the opposite order */
     bool was_too_slow; /* the machine delayed the members until the lab gave up */
 
-    /* Properties of the rule in parts 1 and 2. race_read_log_line finds them in the logs. */
+    /* Properties of the rule. race_read_log_line finds them in the logs. */
 
-    bool is_indirect; /* it does not broadcast each write at once */
+    bool is_indirect; /* in parts 1 and 2: it does not broadcast each write at once */
     bool uses_timer;
 
     /* For the scripts. */

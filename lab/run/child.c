@@ -151,18 +151,27 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     return 0;
 }
 
-void child_read_last_line(const char *output, char *line, size_t size)
+void child_read_line_from_end(const char *output, unsigned skipped, char *line, size_t size)
 {
     struct buffer tail = {0};
-    struct text last = text_of("");
+    struct text found = text_of("");
 
     file_read_tail(output, TAIL_MAX, &tail);
-    for (struct text rest = text_trim(buffer_text(&tail)); rest.length > 0;) {
-        last = text_take(&rest, '\n');
+    struct text rest = text_trim(text_of(buffer_string(&tail)));
+    for (unsigned i = 0; i <= skipped; i++) {
+        const char *newline = memrchr(rest.bytes, '\n', rest.length);
+        size_t start = newline != NULL ? (size_t)(newline - rest.bytes) : 0;
+        found = text_trim((struct text){rest.bytes + start, rest.length - start});
+        rest.length = start;
     }
-    text_copy(line, size, last);
+    text_copy(line, size, found);
     text_make_printable(line);
     buffer_free(&tail);
+}
+
+void child_read_last_line(const char *output, char *line, size_t size)
+{
+    child_read_line_from_end(output, 0, line, size);
 }
 
 static void on_typed(uv_write_t *request, int status)

@@ -62,6 +62,9 @@ void child_signal(struct child *child, int number);
 /* Copies the last line of a child's `output` that is not empty, without control characters. */
 void child_read_last_line(const char *output, char *line, size_t size);
 
+/* The same, without the last `skipped` lines. */
+void child_read_line_from_end(const char *output, unsigned skipped, char *line, size_t size);
+
 /* `lab guard`. Returns an exit status only if PROGRAM cannot be started. */
 int child_command(int argc, char **argv);
 

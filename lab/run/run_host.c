@@ -4,6 +4,7 @@
 #include "common/config.h"
 #include "common/system/program.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -130,7 +131,8 @@ void run_host_close(struct run_host *host)
     }
     uv_close((uv_handle_t *)&host->turn, NULL);
     if (host->lease.connection > 0 && host->lease.started_keeper && isatty(STDERR_FILENO)) {
-        fputs(_("RabbitMQ stays up for the next run; lab broker --stop stops it.\n"), stderr);
+        fprintf(stderr, _("RabbitMQ stays up for the next run. To stop it: %s broker --stop\n"),
+                program_invocation_name);
     }
     keeper_lease_close(&host->lease);
     broker_stop(&host->broker);
