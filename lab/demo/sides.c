@@ -1,8 +1,10 @@
 #include "lab/demo/sides.h"
 
 #include "common/base/words.h"
+#include "common/system/file.h"
 #include "lab/plan/run_description.h"
 #include "lab/report/columns.h"
+#include "lab/run/child.h"
 #include "lab/run/run_folder.h"
 
 /* ---- the writes of a stage ---- */
@@ -57,29 +59,25 @@ static bool is_at_all_replicas(const struct report *report, uint32_t command)
     return true;
 }
 
-static bool has_write(const struct history *history, enum side_stage stage)
+/* A typed write that its node never sends is not among the commands. */
+static bool lacks_write(const struct history *history, enum side_stage stage)
 {
+    unsigned count = 0;
+
     for (uint32_t c = 0; c < history->command_count; c++) {
-        if (stage_of_command(history, c) == stage) {
-            return true;
-        }
+        count += stage_of_command(history, c) == stage;
     }
-    return false;
+    return count < (stage == SIDE_RACE ? 2 : 1);
 }
 
-/* A short program logs no answer to a typed write, and may discard a write whose number it has seen. Returns
- * FINDING_UNKNOWN if neither has happened. */
-static enum finding judge_short_stage(const struct side *side, enum side_stage stage)
+/* A short program may discard a write whose number it has seen. Its different values then say more than the
+ * missing delivery. */
+static bool ends_with_two_values(const struct side *side)
 {
-    const struct history *history = &side->report.history;
+    uint32_t one = side_final_value(side, side->shown[0]);
+    uint32_t other = side_final_value(side, side->shown[1]);
 
-    if (!has_write(history, stage)) {
-        return side->run.experiment == EXPERIMENT_ANY_NODE ? FINDING_REFUSED : FINDING_UNDELIVERED;
-    }
-    uint32_t values[SIDE_REPLICAS] = {side_final_value(side, side->shown[0]),
-                                      side_final_value(side, side->shown[1])};
-    bool differ = values[0] != values[1] && values[0] != NAMES_NONE && values[1] != NAMES_NONE;
-    return stage == SIDE_RACE && differ ? FINDING_DIFFER : FINDING_UNKNOWN;
+    return one != other && one != NAMES_NONE && other != NAMES_NONE;
 }
 
 static enum finding judge_stage(const struct side *side, enum side_stage stage)
@@ -89,8 +87,13 @@ static enum finding judge_stage(const struct side *side, enum side_stage stage)
     const struct judgement *judgement = &report->judgement;
     const char *key = stage == SIDE_RACE ? EXPERIMENT_RACE_KEY : EXPERIMENT_THIRD_KEY;
 
-    if (side->run.is_short && judge_short_stage(side, stage) != FINDING_UNKNOWN) {
-        return judge_short_stage(side, stage);
+    if (lacks_write(history, stage)) {
+        bool is_at_follower = stage == SIDE_THIRD_WRITE && side->run.experiment == EXPERIMENT_ANY_NODE &&
+                              side->plan->first_takes_sets;
+        return is_at_follower ? FINDING_REFUSED : FINDING_UNDELIVERED;
+    }
+    if (side->run.is_short && stage == SIDE_RACE && ends_with_two_values(side)) {
+        return FINDING_DIFFER;
     }
     for (uint32_t c = 0; c < history->command_count; c++) {
         bool is_write = command_is_set(&history->commands[c]) && stage_of_command(history, c) == stage;
@@ -154,6 +157,17 @@ static bool read_run(struct side *side, const char *directory, struct run_option
     return true;
 }
 
+/* The race writes at two nodes, and in Parte 4 only at the leader. The run for the cost writes at each node.
+ */
+static void read_violation(struct side *side, const struct judgement *judgement)
+{
+    enum guarantee broken = part_broken_promise(side->plan, judgement, GUARANTEE_COUNT);
+
+    if (broken != GUARANTEE_COUNT && side_has_result(side) && side_broken_promise(side) == GUARANTEE_COUNT) {
+        text_copy(side->violation, sizeof side->violation, buffer_text(&judgement->verdicts[broken].story));
+    }
+}
+
 static bool read_cost(struct side *side, struct side_size *size)
 {
     struct run_options finished;
@@ -161,8 +175,12 @@ static bool read_cost(struct side *side, struct side_size *size)
 
     if (read_run(side, size->directory, &finished, &report)) {
         size->cost = write_cost_of(&finished, &report);
+        if (side->run.is_short && !finished.was_cut_short) {
+            read_violation(side, &report.judgement);
+        }
     }
     report_free(&report);
+    add_obstacle(side, side->violation);
     if (size->cost.state != COST_KNOWN) {
         add_obstacle(side, write_cost_obstacle(&size->cost));
     }
@@ -183,6 +201,20 @@ static bool read_partition(struct side *side, const struct run_options *finished
     return true;
 }
 
+/* A short program prints why it drops a message, and that a queue has no consumer. */
+static void explain_timeout(struct side *side)
+{
+    const char *fact = _("the lab timed out waiting for a write to be sent to each replica");
+    char line[SIDE_WORDS_MAX / 2];
+
+    if (!side->run.is_short) {
+        add_obstacle(side, fact);
+        return;
+    }
+    child_read_last_line(PATH_OF("%s/node1.screen.txt", side->run.directory), line, sizeof line);
+    add_obstacle(side, STRING_OF(_("%s. The last line of node1: %s"), fact, line));
+}
+
 static bool read_experiment(struct side *side)
 {
     struct report *report = &side->report;
@@ -192,7 +224,7 @@ static bool read_experiment(struct side *side)
         return false;
     }
     if (finished.was_cut_short) {
-        add_obstacle(side, _("the machine was too slow for the members to finish"));
+        add_obstacle(side, _("the members had not finished when the lab stopped the run"));
         return true;
     }
     if (side->run.experiment == EXPERIMENT_PARTITION) {
@@ -200,7 +232,7 @@ static bool read_experiment(struct side *side)
     }
     side->run.showed_own_rule = finished.showed_own_rule;
     if (!finished.was_staged) {
-        add_obstacle(side, _("the lab timed out waiting for a write to be sent to each replica"));
+        explain_timeout(side);
         return false;
     }
     choose_replicas(side);
@@ -256,7 +288,7 @@ bool side_is_unexpected(const struct side *side)
         (third == FINDING_AGREE) != part_expects_third_write(side->plan, side->run.experiment)) {
         return true;
     }
-    return partition_is_unexpected(&side->partition, &side->run) ||
+    return partition_is_unexpected(&side->partition, &side->run) || side->violation[0] != '\0' ||
            side_broken_promise(side) != GUARANTEE_COUNT;
 }
 

@@ -37,6 +37,7 @@ struct side {
     uint32_t shown[SIDE_REPLICAS]; /* processes; the last one received the writes in the opposite order */
     size_t shown_count;
     enum finding findings[SIDE_STAGES];
+    char violation[SIDE_WORDS_MAX];    /* the story of a promise that a run for the cost has broken, or "" */
     struct partition_result partition; /* replaces the findings in EXPERIMENT_PARTITION */
 };
 
@@ -60,6 +61,12 @@ uint32_t side_final_value(const struct side *side, uint32_t replica);
 
 /* A promise that the part has broken, or GUARANTEE_COUNT. */
 enum guarantee side_broken_promise(const struct side *side);
+
+/* False if the experiment has failed, so that the side has only its obstacle to show. */
+static inline bool side_has_result(const struct side *side)
+{
+    return side->findings[SIDE_RACE] != FINDING_UNKNOWN || side->partition.outcome != PARTITION_UNKNOWN;
+}
 
 /* True if the part has broken a promise, or if a finding contradicts its design. */
 bool side_is_unexpected(const struct side *side);

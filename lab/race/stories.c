@@ -9,7 +9,7 @@ const struct story stories[EXPERIMENT_COUNT] = {
     [EXPERIMENT_RACE] = {.success = N_("the replicas agree"),
                          .failure = N_("the replicas differ"),
                          .reason = N_("each applied both writes, but in its own order"),
-                         .gain = N_("all replicas apply the writes in one order (total order)"),
+                         .gain = N_("the replicas end with the same value (convergence)"),
                          .loss = N_("the replicas may differ"),
                          .failing = FINDING_DIFFER},
     [EXPERIMENT_LOSS] = {.heading = N_("Then a client writes %s, and the network loses the packet for %s."),
@@ -72,23 +72,50 @@ static bool has_key(const struct history *history, uint32_t command, const char 
            text_is(history_text(history, history->commands[command].key), key);
 }
 
-unsigned story_count_publishers(const struct history *history, const char *key)
+/* True if the event sends a command to all replicas. A full node of Parte 3 does not log that its commands go
+ * to the sequencer. */
+static bool is_publication(const struct part_plan *plan, const struct history *history,
+                           const struct event *line)
 {
-    uint32_t previous = NAMES_NONE;
-    unsigned count = 0;
+    bool goes_to_sequencer = (plan->abilities & HAS_SEQUENCER) != 0 && line->seq == LOG_RECORD_NO_NUMBER &&
+                             !history->processes[line->process].is_short;
 
-    for (uint32_t c = 0; c < history->command_count; c++) {
-        const struct command_record *command = &history->commands[c];
-        uint32_t publisher = command->sender;
-        if (command->number_event != HISTORY_NONE) {
-            publisher = history->processes[history->events[command->number_event].process].name;
+    return line->kind == EVENT_SEND && line->message.receiver == NAMES_NONE && !goes_to_sequencer;
+}
+
+/* How the racing writes have reached the replicas. */
+struct publications {
+    unsigned publishers; /* 0 unless two writes were published */
+    int64_t shared_seq;  /* the number of both, or LOG_RECORD_NO_NUMBER */
+};
+
+static struct publications find_publications(const struct part_plan *plan, const struct history *history,
+                                             const char *key)
+{
+    struct publications found = {.shared_seq = LOG_RECORD_NO_NUMBER};
+    struct names publishers = {0};
+    const struct event *previous = NULL;
+    bool has_two_writes = false;
+
+    for (const struct event *line = history->events; line < history->events + history->event_count; line++) {
+        if (!is_publication(plan, history, line) || !has_key(history, line->command, key)) {
+            continue;
         }
-        if (has_key(history, c, key) && publisher != previous) { /* a race has only two such writes */
-            previous = publisher;
-            count++;
+        names_number(&publishers, history_process_name(history, line->process));
+        if (previous != NULL && previous->command != line->command) {
+            has_two_writes = true;
+            found.shared_seq = previous->seq == line->seq ? line->seq : LOG_RECORD_NO_NUMBER;
         }
+        previous = line;
     }
-    return count;
+    found.publishers = has_two_writes ? (unsigned)publishers.count : 0;
+    names_free(&publishers);
+    return found;
+}
+
+unsigned story_count_publishers(const struct part_plan *plan, const struct history *history, const char *key)
+{
+    return find_publications(plan, history, key).publishers;
 }
 
 static bool is_held_back(const struct history *history, const char *key)
@@ -102,29 +129,40 @@ static bool is_held_back(const struct history *history, const char *key)
 }
 
 /* A queue of RabbitMQ keeps the order of one publisher. */
-static const char *find_cause(const struct part_plan *plan, const struct history *history, const char *key)
+static void describe_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
+                           const char *key, const char *replica)
 {
+    struct publications sent = find_publications(plan, history, key);
+    bool numbers_clash = plan->agrees && sent.shared_seq != LOG_RECORD_NO_NUMBER;
+
     if (part_is_paxos(plan)) {
-        return _("One leader numbers all writes.\nThe votes may arrive in any order.");
+        buffer_add_string(out, _("One leader numbers all writes.\nThe votes may arrive in any order."));
+    } else if (!plan->has_broker) {
+        buffer_add_string(out, _("Each datagram travels on its own,\nso the network chooses each order."));
+    } else if (numbers_clash && sent.publishers == 2) {
+        buffer_add_format(out, _("Two processes number the writes,\nso both writes have the number %d."),
+                          (int)sent.shared_seq);
+    } else if (numbers_clash) {
+        buffer_add_format(out, _("Both writes have the number %d."), (int)sent.shared_seq);
+    } else if (sent.publishers == 2) {
+        buffer_add_string(out, _("Two publishers, so the broker may\norder each queue differently."));
+    } else if (sent.publishers == 1 && is_held_back(history, key)) {
+        buffer_add_format(out, _("One publisher, so all queues agree.\nIf the lab swaps two, %s waits."),
+                          replica);
+    } else if (sent.publishers == 1) {
+        buffer_add_string(out,
+                          _("One publisher, so all queues agree.\nThe lab swaps two, to test the rule."));
     }
-    if (!plan->has_broker) {
-        return _("Each datagram travels on its own,\nso the network chooses each order.");
-    }
-    if (story_count_publishers(history, key) > 1) {
-        return _("Two publishers, so the broker may\norder each queue differently.");
-    }
-    if (is_held_back(history, key)) {
-        return _("One publisher, so all queues agree.\nIf the lab swaps two, %s waits.");
-    }
-    return _("One publisher, so all queues agree.\nThe lab swaps two, to test the rule.");
 }
 
 void story_add_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
                      const char *key, const char *replica, char separator)
 {
-    struct text rest = text_of(STRING_OF(find_cause(plan, history, key), replica));
+    size_t start = out->length;
 
-    buffer_add_text(out, text_take(&rest, '\n'));
-    buffer_add_char(out, separator);
-    buffer_add_text(out, rest);
+    describe_cause(out, plan, history, key, replica);
+    char *newline = strchr(buffer_string(out) + start, '\n');
+    if (newline != NULL) {
+        *newline = separator;
+    }
 }

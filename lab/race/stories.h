@@ -32,7 +32,8 @@ extern const struct story stories[EXPERIMENT_COUNT];
 
 void story_add_race(struct buffer *out, const struct race_set *sets, const char *replica);
 
-/* Says who chooses the order of arrival, in two lines for half a screen. `separator` stands between them. */
+/* Says who chooses the order of arrival, in two lines for half a screen. `separator` stands between them.
+ * Appends nothing if the logs do not show that. */
 void story_add_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
                      const char *key, const char *replica, char separator);
 
@@ -43,6 +44,6 @@ void story_add_finding(struct buffer *out, const struct story *story, enum findi
                        const char *replica);
 
 /* The number of processes that have published the writes of this key to the replicas. */
-unsigned story_count_publishers(const struct history *history, const char *key);
+unsigned story_count_publishers(const struct part_plan *plan, const struct history *history, const char *key);
 
 #endif

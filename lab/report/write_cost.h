@@ -13,10 +13,18 @@
 enum cost_state {
     COST_UNMEASURED,
     COST_KNOWN,
-    COST_INCOMPLETE, /* a message was lost, late or repeated, so another run may tell */
+    COST_INCOMPLETE, /* the receipts do not match the sends, so another run may tell */
     COST_TIMED,      /* a delivery waits for the rule's timer */
     COST_UNSENT,     /* the rule has sent no message at all */
     COST_UNFINISHED  /* a write was not delivered, or its messages did not end */
+};
+
+/* The way of a write, as far as the logs show it. */
+enum cost_route {
+    ROUTE_OTHER,
+    ROUTE_OF_PART,    /* as in the part's design */
+    ROUTE_BROADCASTS, /* each hop goes from a node through the part's transport to all nodes */
+    ROUTE_UNICASTS    /* some messages go to one process */
 };
 
 /* The figures are 0 unless the cost is known. The messages are the mean of the run's writes. */
@@ -26,8 +34,9 @@ struct write_cost {
     double sent, received; /* by the members. In Paxos: the leader's accepts, and the acceptors' votes */
     int hops;              /* the longest chain of messages that a delivery has waited for */
     int delays;            /* the links that this chain crosses: a hop through a broker has two */
-    bool has_unicasts;
-    bool has_heartbeats; /* the rule also sends on a timer; those messages are not counted */
+    enum cost_route route;
+    bool bypasses_broker; /* a short program sends datagrams in a part with a broker */
+    bool has_heartbeats;  /* the rule also sends on a timer; those messages are not counted */
 };
 
 struct write_cost write_cost_of(const struct run_options *run, const struct report *report);

@@ -350,7 +350,9 @@ def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
     for options, expected in ([], 2), (["--allow-slow"], 0):
         status, words = demo_of_mock("parte1", SLOW_READER.format(program=program("parte1")), *options)
         assert status == expected, words
-        assert re.search(r"Not measured: parte1 \(survives a node\)\. .* too slow \(load \d+,", words), words
+        assert re.search(
+            r"Not measured: parte1 \(survives a node\)\. No promise was broken \(load \d+,", words
+        ), words
 
 
 def long_all_three_drills_run_whatever_the_first_shows():

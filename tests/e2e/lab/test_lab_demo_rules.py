@@ -89,7 +89,7 @@ def test_an_unknown_receiver_is_an_error():
 
 def test_a_flood_of_messages_ends_the_run():
     status, _, err = run("parte1", "a.py", CHAIN.replace(", to=self.later[0]", ""), "--ops", "3")
-    assert status == 2 and "never stop sending" in err, err
+    assert status == 2 and "does not become quiet" in err, err
 
 
 def long_a_failed_rule_leaves_the_other_columns():

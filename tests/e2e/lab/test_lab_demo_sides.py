@@ -214,8 +214,8 @@ def test_a_part_that_crashes_gets_no_verdict():
         Path(path, "paxos").chmod(0o755)
         command = [f"{path}/lab", "demo", "parte1", "paxos", "--allow-slow"]
         done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT)
-    first, second = halves(done.stdout)
-    assert done.returncode == 2 and DIFFER in first and "? no result" in second, done
+    assert done.returncode == 2 and "✗ the replicas differ" in done.stdout, done
+    assert "? paxos: " in done.stdout and "Paxos:" not in done.stdout, done
     assert "exited unexpectedly" in done.stdout and "gains" not in done.stdout, done
 
 

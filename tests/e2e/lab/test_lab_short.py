@@ -10,26 +10,11 @@ from pathlib import Path
 from ordem import ROOT, expect_usage_error, lab, scratch_folder
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
+from short_edits import SOURCES, edited_copy, short
 from tap import main
 
-SOURCES = {path.parent.name.split("-")[0]: path for path in Path(ROOT).glob("pa*/short.c")}
 HOLD_BACK = "    if (seq < next_seq || held[seq] != NULL) {"
 WITHOUT_HOLD_BACK = (HOLD_BACK, "    node_deliver(command);\n    return;\n" + HOLD_BACK)
-
-
-def edited_copy(folder, part, *replacements):
-    text = SOURCES[part].read_text()
-    for old, new in replacements:
-        assert old in text
-        text = text.replace(old, new)
-    Path(folder, "mine.c").write_text(text)
-    return f"{folder}/mine.c"
-
-
-def short(command, folder, *arguments, **settings):
-    return lab(
-        command, *arguments, "--short", "--out", f"{folder}/out", AMQP_URL=shared_broker().url, **settings
-    )
 
 
 def violated(out):
@@ -93,15 +78,15 @@ def test_the_readmes_demo_and_first_edit_show_their_screens():
             text = Path(ROOT, page).read_text()
             settings = {"AMQP_URL": shared_broker().url, "LC_ALL": language}
             before, after = re.findall(r"```text\n(.*?)```", text, re.S)
-            edit, demo = re.search(
-                r"(sed -i .*)\n(.*)\ngit restore parte3-sequencer/short.c\n", text
-            ).groups()
+            edit, demo = re.search(r"(sed -i .*)\n(.*)\n", text).groups()
 
             status, printed = type_in(clone, re.search(r"`(build/lab demo .*?)`", text)[1], **settings)
             assert status == 0 and printed.startswith(before), printed
             status, printed = type_in(clone, f"{edit} && {demo}", **settings)
             assert status == 1 and after in printed and "?" not in printed, printed
-            assert len(printed.splitlines()) <= 23 and "sequenc" not in printed, printed
+            assert len(printed.splitlines()) <= 23 and not re.search(
+                "sequenc|promises|promete", printed
+            ), printed
             replace_file(source, SOURCES["parte3"].read_text())
 
 
@@ -131,8 +116,8 @@ def test_a_faulty_file_gets_its_line():
         ("cJSON_GetArrayItem(command, 99)->type = 0;", f"has crashed (signal 11): mine.c:{line}: receive()"),
         ("for (;;) {}", f"hangs in a loop or a call: mine.c:{line}: receive()"),
         ("for (;;) { uv_sleep(1000); }", f"hangs in a loop or a call: mine.c:{line}: receive()"),
-        ('die("disk", "it is full");', "has exited (status 1): disk: it is full"),
-        ("multicast_send(command);", "never stop sending"),
+        ('die("disk", "it is full");', 'has exited (status 1): its last line is "disk: it is full"'),
+        ("multicast_send(command);", "node1 does not become quiet"),
     ):
         with scratch_folder() as folder:
             rule = edited_copy(folder, "parte1", (delivery, statement))
@@ -226,6 +211,8 @@ def test_each_command_says_that_it_does_not_run_an_edited_short_program():
         notices(clone, "run parte1 --ops 3 --reads 0", "build/lab play parte1 --short\n")
 
         replace_file(source, original)
+        Path(clone, "build/parte1-short").unlink(missing_ok=True)
+        Path(clone, "build/parte1-short").touch()  # as after `make short`
         printed = type_in(clone, "build/lab run parte1 --ops 3")[1]
         assert "short" not in printed and "parte1, full program: " in printed, printed
 

@@ -1,0 +1,167 @@
+#!/usr/bin/python3
+"""Tests that `lab run` and `lab demo` describe an edited short program, and not its part's design."""
+
+import re
+import sys
+
+from ordem import scratch_folder
+from short_edits import edited_copy, short
+from tap import main
+
+SEND = "    broker_broadcast(command);"
+DELIVER = "    node_deliver(command);"
+REFUSE = 'puts(_("Only the leader accepts SET. Type it at the leader."));'
+RULE = "/* ---- the rule ---- */"
+
+EACH_NUMBERS = "keyboard_open(submit)", "keyboard_open(sequence)"
+LEADER_LISTENS = "keyboard_open(sequence);", 'broker_consume("inbox", sequence); keyboard_open(sequence);'
+FORWARDS = REFUSE, 'broker_send("inbox", command);'
+
+
+def with_edit(command, *replacements, copy_of=None, **settings):
+    """Returns the status, and the output as one line. The copy is that of the command's first part."""
+    verb, *arguments = command.split()
+    with scratch_folder() as folder:
+        rule = edited_copy(folder, copy_of or arguments[0], *replacements)
+        status, out, err = short(verb, folder, *arguments, "--rule", rule, **settings)
+    return status, " ".join((out + err).split())
+
+
+def on_timer(statement, ms):
+    """Edits that postpone a statement about `command`."""
+    later = f"""
+        static cJSON *box[100];
+        static int first, last;
+        static void later(void) {{ while (first < last) {{ cJSON *command = box[first++]; {statement} }} }}"""
+    return (statement, f"box[last++] = cJSON_Duplicate(command, true); timer_set({ms}, later);"), (
+        RULE,
+        later,
+    )
+
+
+# ---- writes that a node takes ----
+
+
+def test_a_write_that_is_never_sent_breaks_delivery():
+    status, said = with_edit("run parte2 --ops 6", (SEND, f"static int n; if (n++ == 0) {{ {SEND} }}"))
+    assert status == 1 and "✗ delivery" in said and " try " not in said, said
+
+
+def long_a_write_that_is_sent_late_is_delivered():
+    _, said = with_edit("run parte2 --ops 6 --delay 100-200ms", *on_timer(SEND, 7000))
+    assert "✓ delivery all 18" in said, said
+
+
+def long_the_demo_misses_no_write_of_any_node():
+    for node, words in ("2", "✗ a write is not delivered"), ("3", "✗ parte2, with one write at each node"):
+        status, said = with_edit("demo parte2", (SEND, f"if (node_name()[4] != '{node}') {{ {SEND} }}"))
+        assert status == 1 and words in said and "✓" not in said, said
+
+
+def test_followers_that_number_their_writes_are_found_out():
+    status, said = with_edit("run parte4 --ops 6", EACH_NUMBERS)
+    assert status == 1 and "✗ convergence" in said, said
+    status, said = with_edit("demo parte4", EACH_NUMBERS)
+    assert status == 1 and "✗ parte4, with one write at each node" in said, said
+
+
+def test_followers_that_forward_their_writes_pass_and_pay():
+    status, said = with_edit("run parte4 --ops 6", LEADER_LISTENS, FORWARDS)
+    assert status == 0 and "12 commands" in said and "try parte4 --short --rule" in said, said
+    status, said = with_edit("demo parte4", LEADER_LISTENS, FORWARDS)
+    assert status == 0 and "4.3 messages, 4 delays" in said and "leader → MQ" not in said, said
+
+
+def long_a_follower_may_forward_a_write_inside_a_control_message():
+    wraps = """cJSON *m = control_new("write");
+        cJSON_AddItemToObject(m, "it", cJSON_Duplicate(command, true)); broker_send("inbox", m);"""
+    unwraps = 'static void unwrap(cJSON *m) { sequence(cJSON_GetObjectItem(m, "it")); }\nint main('
+    edits = (
+        LEADER_LISTENS,
+        (REFUSE, wraps),
+        ("int main(", unwraps),
+        ("broker_connect", "control_listen(unwrap); broker_connect"),
+    )
+    status, said = with_edit("run parte4 --ops 6", *edits)
+    assert status == 0 and "12 commands" in said, said
+    assert "4.3 messages, 4 delays" in with_edit("demo parte4", *edits)[1]
+
+
+def long_a_sequencer_that_sleeps_is_not_blamed():
+    edits = (RULE, "#include <unistd.h>"), (SEND, "sleep(1000);" + SEND)
+    status, said = with_edit("run parte3 --ops 1", *edits)
+    assert status == 2 and "had not finished" in said and "✗" not in said and "busy" not in said, said
+
+
+# ---- figures and captions ----
+
+
+def test_the_route_does_not_depend_on_the_name_of_a_field():
+    edits = ('"seq"', '"numero"'), (
+        "command_seq(command)",
+        'cJSON_GetObjectItem(command, "numero")->valueint',
+    )
+    _, said = with_edit("demo parte3", *edits)
+    assert "MQ → sequencer → MQ" in said and "6 messages, 4 delays" in said and "One publisher" in said, said
+
+
+def test_a_delivery_on_a_timer_has_no_cost():
+    _, said = with_edit("demo parte2", *on_timer(DELIVER, 50))
+    assert "? messages, ? delays" in said and "on a timer" in said, said
+
+
+def test_equal_values_are_not_total_order():
+    repeats_greatest = """
+        static cJSON *best;
+        if (best == NULL || *command_string(command, "value") > *command_string(best, "value")) {
+            command_replace(&best, command);
+        } else {
+            node_deliver(best);
+        }"""
+    _, said = with_edit("demo parte1 parte3", (DELIVER, DELIVER + repeats_greatest))
+    assert said.count("✓ the replicas agree") == 2 and "Parte 3 gains: all replicas apply" in said, said
+
+
+def test_the_transport_is_the_one_that_the_program_uses():
+    assert "✗ delivery" in with_edit("run parte1 --loss 0.5 --ops 9", QUEUE_SUFFIX="_mine")[1]
+    _, said = with_edit("demo parte2", copy_of="parte1")
+    assert "3 messages, 1 delay" in said and "→ MQ" not in said and "publishers" not in said, said
+
+
+def long_the_demo_loses_only_one_packet():
+    _, said = with_edit("demo parte1 parte2", ("multicast_send(command);", "multicast_send(command);" * 3))
+    assert said.count("lost y = 3") == 2 and "never gets" not in said, said
+
+
+def long_two_nodes_that_publish_are_not_one_publisher():
+    _, said = with_edit("demo parte3 parte4", EACH_NUMBERS)
+    assert "✗ the replicas differ" in said and "One publisher" not in said, said
+
+
+# ---- causes ----
+
+
+def test_a_crash_shows_only_its_error_with_the_librarys_reason():
+    frees_twice = "void *volatile p = allocate(8); cJSON_free(p); cJSON_free(p);"
+    status, said = with_edit("demo parte2", (DELIVER, frees_twice))
+    assert status == 2 and re.match(r"\? parte2: node\d has crashed .*receive\(\).*double free", said), said
+
+
+def long_a_crash_outside_the_file_does_not_name_main():
+    status, said = with_edit("run parte3 --ops 3", ("cJSON_Duplicate(command, true)", "command"))
+    assert status == 2 and "has crashed" in said and "main()" not in said, said
+
+
+def long_a_loop_that_delivers_gets_its_line():
+    edits = ("next_seq++;", ""), ("cJSON_Delete(held[next_seq]);", "")
+    status, said = with_edit("run parte3 --nodes 1 --ops 1", *edits)
+    assert status == 2 and re.search(r"hangs in a loop or a call: mine.c:\d+: receive", said), said
+
+
+def long_a_copy_of_the_second_part_is_said_to_run_as_the_first():
+    status, said = with_edit("demo parte2 parte3", copy_of="parte3")
+    assert status == 2 and "mine.c ran as parte2" in said and "queue kv3_to_sequencer" in said, said
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
