@@ -20,8 +20,9 @@ NOBODY = 65534
 
 
 def make(*arguments):
+    """Two test files may run at once, and share build/installed."""
     done = subprocess.run(
-        ["make", *arguments],
+        ["flock", "build/installed.lock", "make", *arguments],
         cwd=ROOT,
         capture_output=True,
         text=True,
@@ -233,9 +234,10 @@ def unpacked():
     """Builds the Debian package, and unpacks it into a temporary folder."""
     if shutil.which("dpkg-deb") is None:
         raise Skip("this is neither Debian nor Ubuntu")
-    package = re.search(r"'(\S+\.deb)'", make("package"))[1]
     with tempfile.TemporaryDirectory(prefix="ordem-image-") as image:
-        subprocess.run(["dpkg-deb", "--extract", os.path.join(ROOT, package), image], check=True)
+        package = f"{image}/ordem.deb"
+        make("package", f"package={package}")
+        subprocess.run(["dpkg-deb", "--extract", package, image], check=True)
         yield package, image
 
 
