@@ -264,7 +264,7 @@ def assert_disagreement(output):
 def test_the_experiment_of_parte1_makes_the_replicas_disagree():
     output = type_experiment("parte1")
     assert_disagreement(output)
-    assert_in_order(output, r"\(✓\) delivery .*\(not promised\)", "To break them:", "run parte1 --loss")
+    assert_in_order(output, r"\(✓\) delivery .*\(not promised\)", "To test them:", "run parte1 --loss")
 
 
 def long_the_experiment_of_parte2_makes_the_replicas_disagree():
@@ -486,8 +486,10 @@ def test_the_standard_error_of_a_member_is_shown_without_its_log():
         "yield ordem.deliver", 'print("got it"); yield ordem.deliver'
     )
     with scratch_folder() as folder:
-        for path in write(folder, "mine.c", "#include <stdio.h>\n" + source), write(folder, "mine.py", rule):
-            with playing("parte1", "--rule", path) as session:
+        short = "--rule", write(folder, "mine.c", "#include <stdio.h>\n" + source)
+        full = "--program", f"python3 {write(folder, 'mine.py', rule)}"
+        for options in short, full:
+            with playing("parte1", *options, PYTHONPATH=f"{ROOT}/examples/languages") as session:
                 expect(session, "SET x 1", "node3 +got it")
             screen = "".join(session.lines)
             assert "[node=" not in screen and "total order is violated" not in screen, screen
