@@ -21,15 +21,13 @@ $(old_headers):
 		echo "#include \"$$header\"" >$@.new/$${header##*/}; \
 	done && mv -T $@.new $@
 
-# A student's edit of one of the chat's rules up to version 1.10 uses earlier names. It is compiled from a copy with the
-# names of today.
-renames := $(wildcard parte5-chat/rules/renames.sed)
-old_names := struct (notice|replication_note)\b|CHANGE_REIGN|->(reign|note)\b
-old_rules := $(if $(renames),$(filter parte5-chat/rules/%,$(call sources_matching,$(old_names))))
-$(call objects,$(old_rules)): $(OUT)/obj/%.o: $(OUT)/renamed/%.c $(compiler) | ready
-	$(compile)
-$(OUT)/renamed/%.c: %.c $(renames)
-	$(Q)mkdir -p $(@D) && { echo '#line 1 "$<"' && sed -E -f $(renames) $<; } >$@
+# A student's edit of one of the chat's rules up to version 1.10 uses earlier names. If it does not compile, a copy
+# with the names of today takes its place.
+upgrade := $(wildcard parte5-chat/rules/upgrade.sh)
+$(call objects,$(if $(upgrade),$(wildcard parte5-chat/rules/*.c))): $(OUT)/obj/%.o: %.c $(compiler) | ready
+	$(call say,CC,$<)
+	$(Q)mkdir -p $(@D) && source=$$(CC="$(CC)" sh $(upgrade) $< $(@:.o=.c) $(CPPFLAGS)) && \
+		$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -iquote $(<D) -MMD -MP -c -o $@ $$source
 
 # Links from the paths of earlier versions. A handout or an image lacks the script, and a clone may be read-only.
 .PHONY: old-paths

@@ -8,13 +8,12 @@ live_rest = lab/sim/harness/ignore_invariants.c $(live_libraries) $(library_libs
 
 # The rule is one file, in place of one source.
 live_replaced := $(filter $(live_sources),$(or $(value LIVE_REPLACES),$(live_folder)/order.c))
-live_renames := $(wildcard $(dir $(live_replaced))renames.sed)
-live_renamed = { echo "\#line 1 \"$$LIVE_RULE\"" && sed -E -f $(live_renames) "$$LIVE_RULE"; } >"$$LIVE_PROGRAM.c"
-live_source = $(if $(live_renames),-iquote "$$(dirname "$$LIVE_RULE")" "$$LIVE_PROGRAM.c","$$LIVE_RULE")
+live_upgrade := $(wildcard $(dir $(live_replaced))upgrade.sh)
+live_upgraded = -iquote "$$(dirname "$$LIVE_RULE")" "$$(sh $(live_upgrade) "$$LIVE_RULE" "$$LIVE_PROGRAM.c")"
+live_source = $(if $(live_upgrade),$(live_upgraded),"$$LIVE_RULE")
 .PHONY: live-rule
 live-rule: $(call objects,$(filter-out $(live_replaced),$(live_sources))) $(live_libraries)
 	$(if $(live_replaced),,$(error the scene's line `replaces` must name a C file of $(live_folder)))
-	$(if $(live_renames),$(live_renamed))
 	$(CC) $(live_flags) $(CFLAGS) -iquote $(dir $(live_replaced)) -o "$$LIVE_PROGRAM" $(live_source) \
 		$(filter-out $(live_libraries),$^) $(live_rest)
 

@@ -1,6 +1,5 @@
-# Gives a student's rule of versions up to 1.10 the names of today. `make`, `lab try` and `lab live` apply it
-# before they compile a rule. It changes nothing in a rule of today, and keeps the line numbers.
-# To update your own file:
+# The manual of version 1.11 has this command, which gives a rule of an earlier version the names of today. It knows
+# only the variable names of our own rules. `make` and the lab use upgrade.sh instead.
 #
 #     sed -E -i -f parte5-chat/rules/renames.sed FILE
 

@@ -98,6 +98,18 @@ def test_an_early_acknowledgement_loses_a_write():
         assert re.search(r"server1 acknowledges request 2.*\n.*server1 crashes", story), story
 
 
+OWN_STRUCT = """
+typedef struct { int note, fence, committed; } tally;
+int tally_sum(const tally *note) { return note->note + note->fence + note->committed; }
+"""
+
+
+def in_other_words(source):
+    """Renames a rule's variables and static functions, and adds a struct whose members have old names."""
+    names = "note|notice|replication|chat|answer|ack|member|hear_ack|hear_answer|is_further"
+    return re.sub(rf'(?<![.>/"-])(?<!struct )\b({names})\b', r"my_\1", source) + OWN_STRUCT
+
+
 def check_released_rules(commit, names):
     for name in names:
         shown = subprocess.run(
@@ -106,13 +118,20 @@ def check_released_rules(commit, names):
         if shown.returncode != 0:
             raise Skip(f"the history does not have {commit}")
         with tempfile.TemporaryDirectory() as folder:
-            rule = write(f"{folder}/Ana's rules", f"{name}.c", shown.stdout)
+            rule = write(f"{folder}/Ana's rules", f"{name}.c", in_other_words(shown.stdout))
             status, text = run(folder, "try", "parte5", "--rule", rule, runs=20)
         assert status == 0 and "warning" not in text, (commit, name, text)
 
 
 def test_a_rule_of_the_chat_may_use_the_names_of_a_release():
     check_released_rules("2260d19a", ["replication_primary"])
+
+
+def test_a_rule_of_the_chat_that_compiles_keeps_its_names():
+    source = Path(ROOT, "parte5-chat/rules/lease.c").read_text() + OWN_STRUCT + "enum { VOLUME };"
+    with tempfile.TemporaryDirectory() as folder:
+        status, text = run(folder, "try", "parte5", "--rule", write(folder, "lease.c", source), runs=20)
+    assert status == 0, text
 
 
 def test_the_renames_leave_the_rules_of_today_unchanged():
