@@ -11,6 +11,7 @@
 #include "course/engine/world/calm.h"
 #include "lab/base/subprocess.h"
 #include "lab/rule/rule_program.h"
+#include "lab/rule/rule_watch.h"
 #include "lab/seam/course.h"
 #include "lab/sim/try/try.h"
 
@@ -171,7 +172,8 @@ static void print_commands(const struct rule_trial *trial, int guarantee)
     printf("%s\n  %s try %s --again %s", _("Again, with every step and what the rule prints:"), lab,
            trial->task, name_of(trial, guarantee));
     if (strcmp(trial->rule, own_rule) != 0) {
-        try_print_argument(stdout, getenv(TRY_FILE_VARIABLE) != NULL ? "--rule" : "--program", trial->rule);
+        bool is_command = text_is(text_of(getenv(RULE_PROGRAM_VARIABLE)), trial->rule);
+        try_print_argument(stdout, is_command ? "--program" : "--rule", trial->rule);
     }
     putchar('\n');
 }
@@ -192,7 +194,13 @@ static void print_text(struct rule_trial *trial)
     if (level >= 0) {
         struct story story = {0};
         int guarantee = evaluation_first_guarantee(evaluation, level);
+        struct buffer unsimulated = {0};
+        rule_watch_begin();
         describe_and_save(trial, level, guarantee, &story);
+        if (rule_watch_end(&unsimulated)) {
+            printf("%s\n\n", buffer_string(&unsimulated));
+        }
+        buffer_free(&unsimulated);
         if (evaluation_passes(evaluation)) {
             printf(_("\nThe next step is the challenge %s:\n"), trial->exercise.levels[level].key);
         }

@@ -53,10 +53,10 @@ public class Ordem {
             actions.add(Json.writeAction(name, message, to));
         }
 
-        /** The events, as in order.h. */
+        /** The events, as in order.h. A rule must override `receive`. */
         public void init(String nodeId, List<Object> members) { }
         public void submit(Map<String, Object> command) { }
-        public void receive(Map<String, Object> message) { }
+        public void receive(Map<String, Object> message) { Ordem.requireReceive(getClass()); }
         public void tick(long nowMs) { }
         public void hear(long seq) { }
         public boolean install(long seq) { return false; }
@@ -91,6 +91,17 @@ public class Ordem {
             rule.actions.add(Json.write(state, false));
             out.println("[" + String.join(",", rule.actions) + "]");
             rule.actions.clear();
+        }
+    }
+
+    /** A rule that has the method may still call super.receive. */
+    private static void requireReceive(Class<?> type) {
+        try {
+            if (type.getMethod("receive", Map.class).getDeclaringClass() == Rule.class) {
+                throw new NoSuchMethodError(type.getName() + ".receive(Map<String, Object> message)");
+            }
+        } catch (NoSuchMethodException impossible) {
+            throw new AssertionError(impossible);
         }
     }
 

@@ -70,7 +70,7 @@ def step_down() -> Action:
 
 
 class Rule:
-    """Ignores all events.
+    """A rule must define `receive`. It ignores each other event for which it has no method.
 
     Parte 3 reads the attributes next_seq, known_seq and installed, which is the result of the last `install`.
     Parte 4 also reads epoch, known_epoch and leading. Its leader numbers a command with
@@ -122,9 +122,14 @@ def run(rule_class: Any) -> None:
 # ---- Events. A rule needs nothing below this line. ----
 
 _STATE = "next_seq", "known_seq", "installed", "epoch", "known_epoch", "leading"
+_ANSWERS = os.dup(1)  # standard output, before anything redirects it
 
 
 class _NotAnAction(TypeError):
+    pass
+
+
+class _MissingMethod(TypeError):
     pass
 
 
@@ -134,26 +139,25 @@ def _is_importing(frame: FrameType | None) -> bool:
     return frame is not None
 
 
-@functools.lru_cache(maxsize=None)
 def _take_stdout() -> TextIO:
     """Returns the channel for the answers. All other output then goes to standard error."""
-    answers = open(os.dup(1), "w", encoding="utf-8")
     os.dup2(2, 1)
     sys.stdout.flush()
     sys.stdout = sys.stderr
-    return answers
+    return open(_ANSWERS, "w", encoding="utf-8", closefd=False)
 
 
-@functools.lru_cache(maxsize=1)
-def _has_own_tick(rule_class: Any) -> bool:
-    """True if the rule calls `tick` itself and needs no time for it, as for a Lamport clock."""
-    code = getattr(rule_class.tick, "__code__", None)
-    if code is None or "now_ms" in code.co_varnames:
-        return False
-    needs_argument = code.co_argcount - len(rule_class.tick.__defaults__ or ()) > 1
-    methods = [each for base in rule_class.__mro__ for each in vars(base).values()]
-    is_called = any("tick" in each.__code__.co_names for each in methods if hasattr(each, "__code__"))
-    return is_called and not needs_argument
+def _tick(handler: Any, now_ms: int) -> Any:
+    """A `tick` that takes no time and yields nothing is the rule's own helper, as for a Lamport clock."""
+    try:
+        return handler(now_ms)
+    except TypeError as error:
+        has_begun = error.__traceback__ is not None and error.__traceback__.tb_next is not None
+        if has_begun:
+            raise
+    import inspect  # only here, because it is slow to load
+
+    return handler() if inspect.isgeneratorfunction(handler) else None
 
 
 def _answer(rule: Any, name: str, event: dict[str, Any]) -> Iterator[str]:
@@ -161,8 +165,11 @@ def _answer(rule: Any, name: str, event: dict[str, Any]) -> Iterator[str]:
     if not callable(handler):  # a variable of the rule has the event's name
         method = getattr(type(rule), name, None)
         handler = functools.partial(method, rule) if callable(method) else None
-    if handler is not None and not (name == "tick" and _has_own_tick(rule.__class__)):
-        yield from _write_actions(handler(*event.values()))
+    if name == "receive" and getattr(handler, "__func__", None) is Rule.receive:
+        raise _MissingMethod(f"{type(rule).__name__}.receive")
+    if handler is not None:
+        result = _tick(handler, event["now_ms"]) if name == "tick" else handler(*event.values())
+        yield from _write_actions(result)
 
     state = {field: value for field in _STATE if isinstance(value := getattr(rule, field, None), int)}
     if state:
@@ -191,7 +198,9 @@ def _write_actions(result: Any) -> Iterator[str]:
 
 _write = json.JSONEncoder(separators=(",", ":"), allow_nan=False, ensure_ascii=False).encode
 
-_PLAIN_FIELDS = "value", "seq", "epoch", "stamp"  # the node reads these, so they are plain JSON
+# The node reads these fields, so they are plain JSON.
+_PLAIN_FIELDS = "seq", "epoch", "stamp"
+_PLAIN_COMMAND_FIELDS = *_PLAIN_FIELDS, "value"
 
 
 class _NumberedDict(Dict[Any, Any]):
@@ -217,7 +226,9 @@ _TYPES: dict[str, Any] = {"(tuple)": tuple, "(set)": set, "(frozenset)": frozens
 def _action(name: str, message: Any) -> Action:
     """The member "at" lets the node name the line if it refuses the action."""
     if isinstance(message, dict) and all(isinstance(key, str) for key in message):
-        message = {key: item if key in _PLAIN_FIELDS else _with_types(item) for key, item in message.items()}
+        is_command = "command_type" in message and "message_uuid" in message
+        plain = _PLAIN_COMMAND_FIELDS if is_command else _PLAIN_FIELDS
+        message = {key: item if key in plain else _with_types(item) for key, item in message.items()}
     else:
         message = _with_types(message)
     caller = sys._getframe(2)

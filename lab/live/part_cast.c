@@ -12,6 +12,8 @@
 #include "lab/plan/program_notice.h"
 #include "lab/report/report.h"
 #include "lab/report/traffic.h"
+#include "lab/rule/builder/rule_file.h"
+#include "lab/rule/rule_source.h"
 #include "lab/run/run_folder.h"
 
 #include <assert.h>
@@ -312,11 +314,32 @@ static int build_rule(struct cast *cast, struct error *error)
     return group_make(is_folder ? "live-rules" : "live-rule", error);
 }
 
+/* Builds the scene's rule in Python or Java, which replaces a --program. */
+static int build_rule_file(struct cast *cast, struct error *error)
+{
+    static char command[PATH_MAX]; /* the options point to it */
+    const struct scene *scene = cast->scene;
+    char path[PATH_MAX];
+
+    if (scene->cards[0].kind != MEMBER_NODE) {
+        return error_set(error, ERROR_CONFIG, "Python and Java can only replace the order.c of parts 1 to 4");
+    }
+    cast->options.programs[0] = command;
+    cast->options.program_count = 1;
+    return rule_file_build(scene_locate(scene, scene->rule, path), scene->plan->name,
+                           PATH_OF("%s/rule.built", cast->options.directory), command, error);
+}
+
 static int start_group(struct cast *cast, struct error *error)
 {
     const struct scene *scene = cast->scene;
     struct group *group = group_of(cast);
+    enum rule_language language = rule_source_language(scene->rule);
+    bool is_separate = language == RULE_IN_PYTHON || language == RULE_IN_JAVA;
 
+    if (is_separate && build_rule_file(cast, error) != 0) {
+        return error->code;
+    }
     if (cast->options.program_count > 0 && scene->cards[0].kind != MEMBER_NODE) {
         return error_set(error, ERROR_CONFIG, "--program is for parte1 to parte4, whose rule is one file");
     }
@@ -327,7 +350,7 @@ static int start_group(struct cast *cast, struct error *error)
     if (scene->rule[0] == '\0') {
         program_notice_print(
             &(struct program_use){group->plan, .names_rule = cast->options.program_count > 0});
-    } else if (build_rule(cast, error) != 0) {
+    } else if (!is_separate && build_rule(cast, error) != 0) {
         return error->code;
     }
     /* Lengthen the time-out: during a hold, Paxos does not repeat a call that has timed out. */

@@ -14,6 +14,7 @@
 #define START_PATIENCE_MS 15000              /* until the first answer: a virtual machine may have to start */
 #define ANSWER_MAX        (16 * 1024 * 1024) /* bytes */
 #define QUOTED            120                /* bytes of a line that an error shows */
+#define REPEATS_MAX       2                  /* of an event: for a process that ends, and for the next */
 
 struct rule_program {
     struct dialogue dialogue;
@@ -125,6 +126,11 @@ struct text rule_program_ask(struct text node, struct text event)
 
     buffer_add_text(&program->dialogue.questions, event);
     const char *problem = read_line(program, &answer);
+    for (int i = 0; i < REPEATS_MAX && problem == NULL && text_is(answer, "again"); i++) {
+        program->has_answered = false;
+        buffer_add_text(&program->dialogue.questions, event);
+        problem = read_line(program, &answer);
+    }
     if (problem != NULL) {
         rule_give_up(event, answer, "", problem, program->late ? RULE_PROGRAM_LATE : EXIT_FAILURE);
     }

@@ -10,7 +10,8 @@
  * With "to":"node2" beside its message, a send reaches only that node. With "at":"chain.py:12", the node
  * names that line if it refuses the action.
  *
- * A further "init" restarts the rule in the same process, so thousands of simulated runs share one start. */
+ * A further "init" restarts the rule in the same process, so thousands of simulated runs share one start.
+ * The hosts of Python and Java may answer it with the line `again`, and then get it once more. */
 #ifndef ORDEM_RULE_PROGRAM_H
 #define ORDEM_RULE_PROGRAM_H
 
@@ -22,6 +23,7 @@
 #define RULE_SIMULATED_VARIABLE "ORDEM_RULE_SIMULATED" /* if set, Python gets a simulated clock */
 #define RULE_PATIENCE_MS        5000
 #define RULE_PROGRAM_LATE       124 /* the exit status after a time-out, as in timeout(1) */
+#define RULE_PROGRAM_RENEW      75  /* the exit status of a host that asks for a new process */
 
 /* Sends an event to the node's program, which starts at the first call and ends with this process. Returns
  * the answer, valid until the next call. If there is no answer, this function prints the reason and exits: a

@@ -25,10 +25,17 @@ struct text rule_source_stem(const char *path)
     return dot != NULL ? (struct text){name, (size_t)(dot - name)} : text_of(name);
 }
 
-/* As in "error", the Portuguese "erro", and Python's "SyntaxError". */
+/* `message` follows FILE:LINE:, and may begin with a column. Its first field is the kind, such as "fatal
+ * error", the Portuguese "erro", or Python's "SyntaxError". */
 static bool is_error(struct text message)
 {
-    return text_contains(message, text_of("erro")) || text_contains(message, text_of("Error"));
+    struct text kind = text_take(&message, ':');
+    int64_t column;
+
+    if (text_to_int(kind, 0, INT32_MAX, &column)) {
+        kind = text_take(&message, ':');
+    }
+    return text_contains(kind, text_of("erro")) || text_contains(kind, text_of("Error"));
 }
 
 struct text rule_source_find_error(struct text output)

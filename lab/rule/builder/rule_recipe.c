@@ -3,6 +3,7 @@
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/base/encoding.h"
+#include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
 
 #include <dirent.h>
@@ -78,6 +79,7 @@ static int prepare_python(const struct build *build)
 
 struct project {
     const struct build *build;
+    char home[PATH_MAX];            /* the rule's folder */
     char root[PATH_MAX];            /* the folder of the unnamed package */
     struct arguments folders;       /* that have been copied */
     char library_package[NAME_MAX]; /* that of the user's copy of Ordem.java, or else that of the rule */
@@ -136,6 +138,14 @@ static void copy_named_packages(struct project *project, const char *source)
     }
 }
 
+/* As for javac, a file in another folder counts only if that is the folder of its package. */
+static bool is_in_project(const struct project *project, const char *path, const char *place)
+{
+    bool is_beside = strcmp(path, PATH_OF("%s/%s", project->home, basename(path))) == 0;
+
+    return is_beside || strcmp(path, PATH_OF("%s/%s", project->root, place + strlen("./"))) == 0;
+}
+
 /* The compiler names a class that is missing, so a file that cannot be copied is not an error. */
 static void copy_neighbour(struct project *project, const char *path)
 {
@@ -147,11 +157,15 @@ static void copy_neighbour(struct project *project, const char *path)
         return;
     }
     read_package(source, package);
+    if (!is_in_project(project, path, place_of(package, path, place))) {
+        free(source);
+        return;
+    }
     if (strcmp(basename(path), "Ordem.java") == 0) { /* an IDE needs it, but it may be of an old version */
         if (package[0] != '\0') {
             memcpy(project->library_package, package, sizeof package);
         }
-    } else if (copy(project->build, path, "", place_of(package, path, place)) == 0) {
+    } else if (copy(project->build, path, "", place) == 0) {
         arguments_add(&project->build->recipe->others, LIST_OF(place));
         copy_named_packages(project, source);
     }
@@ -200,13 +214,12 @@ static void find_root(const char *home, const char *package, char root[PATH_MAX]
 static int copy_project(struct project *project, char place[PATH_MAX])
 {
     const char *path = project->build->path;
-    char home[PATH_MAX];
     char *source = utf8_from_file(path);
 
     read_package(source != NULL ? source : "", project->library_package);
     place_of(project->library_package, path, place);
-    find_root(path_folder(home, path), project->library_package, project->root);
-    copy_folder(project, home);
+    find_root(path_folder(project->home, path), project->library_package, project->root);
+    copy_folder(project, project->home);
     copy_named_packages(project, source != NULL ? source : "");
     arguments_free(&project->folders);
     free(source);
@@ -240,12 +253,17 @@ static int prepare_java(const struct build *build)
 
 /* ---- either language ---- */
 
+/* Each simulated run may leave a thread of the rule behind. Only an exit ends these, so a loop restarts the
+ * host. */
 int rule_recipe_prepare(struct rule_recipe *recipe, const char *top, const char *path, const char *folder,
                         struct error *error)
 {
     const struct build build = {recipe, top, path, folder, error};
+    const char *loop = STRING_OF("while :; do \"$@\"; status=$?; [ $status = %d ] || exit $status; done",
+                                 RULE_PROGRAM_RENEW);
 
     *recipe = (struct rule_recipe){0};
+    arguments_add(&recipe->start, LIST_OF("sh", "-c", loop, "sh"));
     return rule_source_language(path) == RULE_IN_JAVA ? prepare_java(&build) : prepare_python(&build);
 }
 

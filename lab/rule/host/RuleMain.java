@@ -11,17 +11,24 @@ import java.util.stream.*;
  * Runs a rule in Java. If the rule fails or hangs, it reports FILE:LINE and the problem.
  *
  * <p>Usage: RuleMain FILE CLASSES. FILE is the name of the source, and CLASSES is the folder of its classes.
- * The variables are those of lab/rule/rule_program.h and rule_failure.h.
+ * The variables are those of lab/rule/rule_program.h, rule_failure.h and rule_watch.h.
  */
 public class RuleMain {
     private static final long ALARM_MS = 1000 * Long.parseLong(setting("ORDEM_RULE_ALARM", "0"));
     private static final long POLL_MS = 250;
     private static final String LIBRARY = "(.*\\.)?Ordem(\\$.*)?"; // the names of its classes
+    private static final int THREADS_MAX = ALARM_MS > 0 ? 256 : 24; // the sandbox of lab grade allows few
+    private static final int EXIT_RENEW = 75; // RULE_PROGRAM_RENEW
+    private static final File WATCH = new File(setting("ORDEM_RULE_WATCH", ""));
+    private static final OutputStream ANSWERS = new FileOutputStream(FileDescriptor.out);
+    private static final OutputStream SCREEN = new FileOutputStream(FileDescriptor.err);
 
     private static String file;
     private static final Map<String, byte[]> classFiles = new TreeMap<>(); // of the rule and the library
     private static volatile boolean awaitsEvent;
     private static volatile long eventCount;
+    private static StackTraceElement[] ownRead; // the calls that read the first event without the library
+    private static boolean usesLogging;
 
     private static String setting(String name, String otherwise) {
         String value = System.getenv(name);
@@ -43,17 +50,26 @@ public class RuleMain {
         return "\"" + text.replaceAll("[\\\\\"]", "\\\\$0").replaceAll("\\p{Cntrl}", " ") + "\"";
     }
 
-    /** Names the innermost line of the rule's files, and exits. */
-    private static synchronized void fail(StackTraceElement[] calls, String problem) {
-        String place = Arrays.stream(calls).filter(RuleMain::isOwn).findFirst()
+    /** Returns the innermost line of the rule's files. */
+    private static String findPlace(StackTraceElement[] calls) {
+        return Arrays.stream(calls).filter(RuleMain::isOwn).findFirst()
                 .map(call -> call.getFileName() + ":" + call.getLineNumber()).orElse(file + ":1");
-        System.err.println(place + ": " + problem);
-        String path = setting("ORDEM_RULE_FAILURE", "/dev/null");
-        try (Writer events = new FileWriter(path, StandardCharsets.UTF_8, true)) {
-            events.write("{\"at\":" + quote(place) + ",\"problem\":" + quote(problem) + "}\n");
+    }
+
+    private static void appendLine(File target, String line) {
+        try (Writer lines = new FileWriter(target, StandardCharsets.UTF_8, true)) {
+            lines.write(line + "\n");
         } catch (IOException unwritable) {
             System.err.println(unwritable);
         }
+    }
+
+    /** Reports the problem with its line, and exits. */
+    private static synchronized void fail(StackTraceElement[] calls, String problem) {
+        String place = findPlace(calls);
+        System.err.println(place + ": " + problem);
+        appendLine(new File(setting("ORDEM_RULE_FAILURE", "/dev/null")),
+                "{\"at\":" + quote(place) + ",\"problem\":" + quote(problem) + "}");
         Runtime.getRuntime().halt(1);
     }
 
@@ -62,12 +78,21 @@ public class RuleMain {
         while (cause instanceof InvocationTargetException || cause instanceof ExceptionInInitializerError) {
             cause = cause.getCause();
         }
+        boolean wantedNumber =
+                cause instanceof InputMismatchException || cause instanceof NumberFormatException;
+        if (wantedNumber && ownRead != null && eventCount == 1) {
+            refuseKeyboard(ownRead);
+        }
         String problem = cause.toString();
         if (problem.contains("java.lang.Long cannot be cast to class java.lang.Integer")) {
             problem = "ClassCastException: " + words("this field arrives as a Long: write",
                     "este campo chega como Long: escreva") + " ((Number) value).intValue()";
         }
         fail(cause.getStackTrace(), problem);
+    }
+
+    private static void refuseKeyboard(StackTraceElement[] calls) {
+        fail(calls, words("a rule has no keyboard: use submit", "uma regra não tem teclado: use submit"));
     }
 
     private static class Watchdog extends TimerTask {
@@ -85,6 +110,45 @@ public class RuleMain {
         }
     }
 
+    /* ---- what lab try does not simulate ---- */
+
+    private static final List<String> CLOCKS = List.of("java/lang/System.currentTimeMillis",
+            "java/lang/System.nanoTime", "java/time/Instant.now", "java/time/LocalDateTime.now",
+            "java/time/LocalTime.now", "java/time/ZonedDateTime.now", "java/time/Clock.millis",
+            "java/util/Date.getTime", "java/util/Calendar.getInstance");
+
+    /** Java asks this variable for a value whenever a thread creates another one. */
+    private static final ThreadLocal<Object> THREAD_WATCH = new InheritableThreadLocal<>() {
+        @Override
+        protected Object childValue(Object value) {
+            if (firstThread == null) {
+                firstThread = findPlace(new Throwable().getStackTrace());
+                noteUnsimulated();
+            }
+            return value;
+        }
+    };
+    private static volatile String firstThread; // the line that has created it
+
+    /** Java cannot observe a call of a clock, but a class file lists the methods that it calls. */
+    private static void noteUnsimulated() {
+        if (!WATCH.exists()) {
+            return;
+        }
+        if (firstThread != null) {
+            appendLine(WATCH, "thread " + firstThread);
+        }
+        for (Map.Entry<String, byte[]> classFile : classFiles.entrySet()) {
+            String content = new String(classFile.getValue(), StandardCharsets.ISO_8859_1);
+            for (String clock : CLOCKS) {
+                String[] names = clock.split("\\.");
+                if (content.contains(names[0]) && content.contains((char) names[1].length() + names[1])) {
+                    appendLine(WATCH, clock.replaceAll(".*/", "") + " " + classFile.getKey());
+                }
+            }
+        }
+    }
+
     /* ---- events ---- */
 
     /** A further "init" has come, so the rule starts again with new static fields. */
@@ -96,29 +160,42 @@ public class RuleMain {
     private static class Events extends InputStream {
         private final BufferedReader lines =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        private final Thread mainThread = Thread.currentThread();
         private InputStream line = InputStream.nullInputStream();
         private String nextInit; // the line that has caused a Restart
         private boolean wasRead; // in this life of the node
-        private boolean isReserved; // only the library may read
         private boolean restarts;
 
-        private void refuseKeyboard() {
+        /** The first reader gets the events: either the library, or a loop of the rule itself. */
+        private void checkReader() {
             StackTraceElement[] calls = new Throwable().getStackTrace();
-            if (Arrays.stream(calls).noneMatch(call -> call.getClassName().matches(LIBRARY))) {
-                fail(calls, words("a rule has no keyboard: use submit",
-                        "uma regra não tem teclado: use submit"));
+            boolean byLibrary = Arrays.stream(calls).anyMatch(call -> call.getClassName().matches(LIBRARY));
+            if (byLibrary && ownRead != null) {
+                refuseKeyboard(ownRead);
+            }
+            if (!byLibrary && eventCount == 0) {
+                ownRead = calls;
+                restarts = false; // such a loop resets its own state
             }
         }
 
         private void takeLine() throws IOException {
-            if (isReserved && eventCount == 0) {
-                refuseKeyboard();
+            if (eventCount <= 1) {
+                checkReader();
             }
             awaitsEvent = true;
             String text = nextInit != null ? nextInit : lines.readLine();
             eventCount++;
             awaitsEvent = false;
-            boolean isRestart = restarts && wasRead && text != null && text.startsWith("{\"event\":\"init\"");
+            boolean isInit = text != null && text.startsWith("{\"event\":\"init\"");
+            if (isInit && wasRead && Thread.activeCount() > THREADS_MAX) {
+                ANSWERS.write("again\n".getBytes(StandardCharsets.UTF_8));
+                Runtime.getRuntime().halt(EXIT_RENEW);
+            }
+            if (isInit) {
+                noteUnsimulated();
+            }
+            boolean isRestart = restarts && wasRead && isInit && Thread.currentThread() == mainThread;
             nextInit = isRestart ? text : null;
             wasRead = !isRestart;
             if (isRestart) {
@@ -144,12 +221,26 @@ public class RuleMain {
         }
     }
 
+    /** System.out carries answers only after the rule's own loop has read an event. */
+    private static class Output extends OutputStream {
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            (ownRead != null ? ANSWERS : SCREEN).write(bytes, offset, length);
+        }
+
+        @Override
+        public void write(int one) throws IOException {
+            write(new byte[] {(byte) one});
+        }
+    }
+
     /* ---- the rule's classes ---- */
 
     /** Loads the classes anew for one life of the node. Ordem.Json has no state, and stays compiled. */
     private static class Life extends ClassLoader {
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            usesLogging |= name.startsWith("java.util.logging.");
             byte[] bytes = classFiles.get(name);
             if (bytes == null || name.endsWith("Ordem$Json")) {
                 return super.loadClass(name, resolve);
@@ -179,19 +270,17 @@ public class RuleMain {
         return classes;
     }
 
+    private static final Set<Class<?>> VALUES = Set.of(String.class, UUID.class, Integer.class, Long.class);
+
     private static boolean hasStaticState(Class<?> type) {
         for (Field field : type.getDeclaredFields()) {
-            boolean isValue = field.getType().isPrimitive() || field.getType() == String.class;
+            boolean isValue = field.getType().isPrimitive() || VALUES.contains(field.getType());
             boolean isConstant = isValue && Modifier.isFinal(field.getModifiers()) || field.isEnumConstant();
             if (Modifier.isStatic(field.getModifiers()) && !isConstant && !field.isSynthetic()) {
                 return true;
             }
         }
         return false;
-    }
-
-    private static boolean extendsLibrary(Class<?> type) {
-        return type.getSuperclass() != null && type.getSuperclass().getName().matches(LIBRARY);
     }
 
     /** A class file names its source. The class may have another name, but the file's namesake wins. */
@@ -214,7 +303,10 @@ public class RuleMain {
     }
 
     /** Calls the rule's `main`. Returns true if the node restarts. */
-    private static boolean runLife(String mainClass, Events events) {
+    private static boolean runLife(String mainClass, Events events) throws IOException {
+        if (usesLogging) { // Java's loggers outlive the rule's classes; this closes their handlers
+            java.util.logging.LogManager.getLogManager().readConfiguration();
+        }
         ClassLoader loader = events.restarts ? new Life() : ClassLoader.getSystemClassLoader();
         Thread.currentThread().setContextClassLoader(loader);
         try {
@@ -235,18 +327,15 @@ public class RuleMain {
         Class<?> mainClass = findMain(classes);
         Events events = new Events();
 
-        // Without the library, a program answers the events itself.
-        events.isReserved = classes.stream().anyMatch(RuleMain::extendsLibrary);
-        events.restarts = events.isReserved && classes.stream().anyMatch(RuleMain::hasStaticState);
+        events.restarts = classes.stream().anyMatch(RuleMain::hasStaticState);
         System.setIn(events);
-        System.setErr(new PrintStream(new FileOutputStream(FileDescriptor.err), true, "UTF-8"));
-        if (events.isReserved) {
-            System.setOut(System.err);
-        }
+        System.setOut(new PrintStream(new Output(), true, "UTF-8"));
+        System.setErr(new PrintStream(SCREEN, true, "UTF-8"));
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
         if (ALARM_MS > 0) { // lab grade has its own limits
             new Timer(true).schedule(new Watchdog(), POLL_MS, POLL_MS);
         }
+        THREAD_WATCH.set(true);
         boolean restarts = mainClass != null;
         while (restarts) {
             restarts = runLife(mainClass.getName(), events);

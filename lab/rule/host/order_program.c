@@ -61,6 +61,15 @@ static bool ask(struct order *order, const char *name, struct actions *out)
     return installed;
 }
 
+/* In Parte 3, a message grows on its way: the node adds "after", and the sequencer replaces that by "seq". */
+static size_t message_max(void)
+{
+    if (PART_HAS(SEQUENCER)) {
+        return MESSAGE_STREAM_MAX - strlen(",\"after\":9223372036854775807");
+    }
+    return PART_HAS(DATAGRAMS) ? MESSAGE_DATAGRAM_MAX : MESSAGE_STREAM_MAX;
+}
+
 void order_init(struct order *order, const struct order_options *options)
 {
     *order = (struct order){.options = *options};
@@ -70,7 +79,7 @@ void order_init(struct order *order, const struct order_options *options)
     host = (struct rule_host){.node_id = options->node_id,
                               .members = options->members,
                               .member_count = options->member_count,
-                              .message_max = PART_HAS(DATAGRAMS) ? MESSAGE_DATAGRAM_MAX : MESSAGE_STREAM_MAX,
+                              .message_max = message_max(),
                               .sends_only_commands = PART_HAS(NUMBERS),
                               .set_state = set_state};
     json_add_string(&fields, ",\"node_id\":", options->node_id);

@@ -1,40 +1,46 @@
 """Runs a rule in Python. If the rule fails or hangs, it reports FILE:LINE and the problem.
 
 Usage: rule_main.py check|run RULE FOLDER. RULE is the lab's copy of the file, and FOLDER has the rule's other
-modules. `check` only compiles. The variables are those of lab/rule/rule_program.h and rule_failure.h.
+modules. `check` only compiles. The variables are those of rule_program.h, rule_failure.h and rule_watch.h.
 """
 
 from __future__ import annotations
 
+import _thread
 import ast
 import builtins
 import functools
-import importlib.machinery
 import io
 import json
 import os
+import select
 import signal
 import sys
 import time
-from types import CodeType, ModuleType
+from importlib.machinery import FrozenImporter, ModuleSpec, PathFinder, SourceFileLoader
+from types import CodeType, FrameType, ModuleType
 from typing import Any, NoReturn
-
-# The course has another module of this name, which the type checker would find.
-ordem: Any = importlib.import_module("ordem")
 
 EVENT_SECONDS = 2  # of CPU time; an event takes less than a millisecond
 ALARM_SECONDS = int(os.environ.get("ORDEM_RULE_ALARM", 0))
 IS_SIMULATED = "ORDEM_RULE_SIMULATED" in os.environ
+WATCH_PATH = os.environ.get("ORDEM_RULE_WATCH", "")
+THREADS_MAX = 256 if ALARM_SECONDS > 0 else 16  # left by earlier lives; the sandbox of lab grade allows few
+EXIT_RENEW = 75  # RULE_PROGRAM_RENEW
 
-# The rule's modules live in this package, so that a token.py of the rule does not replace Python's own.
+# A token.py of the rule lives in this package, so that Python's modules still get their own token.py.
 PACKAGE = "_rule"
 
-INIT, TICK = '{"event":"init"', '{"event":"tick"'
+INIT, TICK = b'{"event":"init"', b'{"event":"tick"'
 
 MODE, PATH, FOLDER = sys.argv[1:]
 NAME = os.path.basename(PATH)
+PYTHON_PATH = list(sys.path)
+MAIN_THREAD = _thread.get_ident()
+ANSWERS = os.dup(1)
 own_files = {NAME}
-python_import = builtins.__import__
+own_modules = {"__main__"}
+python_import, python_input = builtins.__import__, builtins.input
 
 
 # ---- Failures ----
@@ -54,9 +60,21 @@ def fail(file: str, line: int | None, problem: str) -> NoReturn:
     os._exit(1)  # a thread of the rule would keep the process alive
 
 
+def is_library(path: str) -> bool:
+    """True for the lab's ordem.py, and for the user's copy of any version."""
+    return path.endswith("/ordem.py")
+
+
+def find_own_line(frame: FrameType | None) -> tuple[str, int]:
+    """Returns the file and the line of the rule's innermost call."""
+    while frame is not None and frame.f_code.co_filename not in own_files:
+        frame = frame.f_back
+    return (NAME, 1) if frame is None else (os.path.basename(frame.f_code.co_filename), frame.f_lineno)
+
+
 def find_remedy(error: BaseException, call: str) -> str:
     """`call` is the library's innermost function, if the error has happened there."""
-    if isinstance(error, ordem._NotAnAction):
+    if type(error).__name__ == "_NotAnAction":
         return words(
             "a method must not be async, and must yield actions, such as ordem.send(message)",
             "um método não pode ser async, e deve produzir ações com yield, como ordem.send(message)",
@@ -88,7 +106,7 @@ def report(error: BaseException) -> NoReturn:
         frame, code = call.tb_frame, call.tb_frame.f_code
         if code.co_filename in own_files:
             file, line, library_call = code.co_filename, call.tb_lineno or code.co_firstlineno, ""
-        elif frame.f_globals is vars(ordem):
+        elif is_library(code.co_filename):
             library_call = code.co_name
             handler = getattr(frame.f_locals.get("handler"), "__code__", None)
             if handler is not None and handler.co_filename in own_files:
@@ -155,31 +173,50 @@ def compile_file(path: str, name: str) -> CodeType:
     return code
 
 
-class OwnLoader(importlib.machinery.SourceFileLoader):
+class OwnLoader(SourceFileLoader):
     def get_code(self, fullname: str) -> CodeType:
         return compile_file(self.path, self.path)
 
 
+class LibraryLoader(SourceFileLoader):
+    """Runs the user's copy of the library only once, because it keeps the channel for the answers."""
+
+    loaded: dict[str, ModuleType] = {}
+
+    def exec_module(self, module: ModuleType) -> None:
+        if self.path not in self.loaded:
+            super().exec_module(module)
+            self.loaded[self.path] = module
+        vars(module).update(vars(self.loaded[self.path]))
+
+
 class OwnFinder:
+    """Python's own search. It notes which modules lie beside the rule."""
+
     @staticmethod
-    def find_spec(name: str, path: Any, target: Any = None) -> importlib.machinery.ModuleSpec | None:
-        spec = (
-            importlib.machinery.PathFinder.find_spec(name, path) if name.startswith(f"{PACKAGE}.") else None
-        )
-        if spec is not None and isinstance(spec.loader, importlib.machinery.SourceFileLoader):
-            spec.loader = OwnLoader(name, spec.loader.path)
+    def find_spec(name: str, path: Any, target: Any = None) -> ModuleSpec | None:
+        spec = PathFinder.find_spec(name, path)
+        if spec is None:
+            return None
+        beside = os.path.join(FOLDER, *name.removeprefix(f"{PACKAGE}.").split("."))
+        places = spec.submodule_search_locations or [str(spec.origin).removesuffix(".py")]
+        if any(os.path.abspath(place) == beside for place in places):
+            own_modules.add(name)
+            if isinstance(spec.loader, SourceFileLoader):
+                loader = LibraryLoader if is_library(spec.loader.path) else OwnLoader
+                spec.loader = loader(name, spec.loader.path)
         return spec
 
 
 @functools.cache
-def is_own_module(name: str, importer: str) -> bool:
-    """As in Python, a folder without __init__.py yields to any other module. A file never means itself."""
-    path = os.path.join(FOLDER, name)
-    if name in ("ordem", *sys.builtin_module_names) or f"{path}.py" == importer:
+def hides_other_module(name: str, importer: str) -> bool:
+    """True if python3 would prefer the rule's neighbour to an installed module. A file never means itself."""
+    if name in ("ordem", *sys.builtin_module_names) or FrozenImporter.find_spec(name) is not None:
         return False
-    if os.path.isfile(f"{path}.py") or os.path.isfile(f"{path}/__init__.py"):
-        return True
-    return os.path.isdir(path) and name not in sys.stdlib_module_names
+    own = PathFinder.find_spec(name, [FOLDER])
+    if own is None or own.origin in (None, importer):
+        return False
+    return PathFinder.find_spec(name, PYTHON_PATH) is not None
 
 
 def import_own_first(
@@ -187,16 +224,20 @@ def import_own_first(
 ) -> Any:
     """Replaces __import__. The rule's files find their neighbours first, and other modules do not."""
     importer = globals or {}
-    is_rule = importer.get("__name__", "").partition(".")[0] in ("__main__", PACKAGE)
-    if is_rule and level == 0 and is_own_module(name.partition(".")[0], importer.get("__file__", "")):
+    is_rule = importer.get("__name__") in own_modules
+    if is_rule and level == 0 and hides_other_module(name.partition(".")[0], importer.get("__file__", "")):
         return python_import(name, {"__package__": PACKAGE}, locals, fromlist, 1)
-    return python_import(name, globals, locals, fromlist, level)
+    module = python_import(name, globals, locals, fromlist, level)
+    if name == "ordem" and hasattr(module, "_ANSWERS"):
+        events.divert_children()
+    return module
 
 
 def forget_last_life() -> None:
     """A restarted node has no global variables, and its loggers have no handlers."""
-    for name in [each for each in sys.modules if each.startswith(f"{PACKAGE}.")]:
-        del sys.modules[name]
+    for name in own_modules:
+        sys.modules.pop(name, None)
+    sys.path[:] = dict.fromkeys(sys.path)  # the rule may add a folder in each life
     sys.modules[PACKAGE] = ModuleType(PACKAGE)
     sys.modules[PACKAGE].__path__ = [FOLDER]
     if logging := sys.modules.get("logging"):
@@ -214,32 +255,78 @@ class SimulatedMachine:
 
     def __init__(self) -> None:
         import random
-        import uuid
 
-        importlib.import_module("queue")  # it and `threading` keep the real clock for their timeouts
-        self.seed = random.seed
-        self.follow(INIT)
+        python_import("queue")  # it and `threading` keep the real clock for their timeouts
+        self.random = random
+        self.entropy = random.Random()  # of the operating system; the rule's own seed does not affect it
+        seed, self.real_sleep = random.seed, time.sleep
+
+        def seed_repeatably(a: Any = None, version: int = 2) -> None:
+            seed(self.entropy.getrandbits(64) if a is None else a, version)
+
         replacements: dict[tuple[ModuleType, str], Any] = {
-            (time, "sleep"): lambda seconds: None,
+            (time, "sleep"): self.sleep,
             (time, "time"): self.read_clock,
             (time, "monotonic"): self.read_clock,
             (time, "time_ns"): lambda: int(self.read_clock() * 1e9),
-            (uuid, "uuid4"): lambda: uuid.UUID(int=random.getrandbits(128), version=4),
+            (random, "seed"): seed_repeatably,
+            (random, "_urandom"): self.entropy.randbytes,  # for `secrets`
+            (os, "urandom"): self.entropy.randbytes,  # for uuid4
         }
         for (module, name), function in replacements.items():
             setattr(module, name, function)
 
-    def follow(self, event: str) -> None:
-        if event.startswith(INIT):
-            self.seed(event)
-            self.now_ms = 0
-            self.ahead_us = sum(event.encode()) % 10  # two nodes never read the same time
-        elif event.startswith(TICK):
-            self.now_ms = json.loads(event)["now_ms"]
+    def boot(self, init: bytes) -> None:
+        """The event names the node, so the nodes differ from the first line of the file."""
+        self.entropy.seed(b"entropy" + init)
+        self.random.seed(init)
+        self.now_ms = 0
+        self.ahead_us = sum(init) % 10  # two nodes never read the same time
+        self.at_first_init: tuple[Any, Any, int] | None = None
+
+    def rewind(self) -> None:
+        """For a file with its own loop, which runs only once: each "init" finds the same machine."""
+        if self.at_first_init is None:
+            self.at_first_init = self.entropy.getstate(), self.random.getstate(), self.ahead_us
+        entropy, numbers, self.ahead_us = self.at_first_init
+        self.entropy.setstate(entropy)
+        self.random.setstate(numbers)
+        self.now_ms = 0
+
+    def sleep(self, seconds: float) -> None:
+        if _thread.get_ident() != MAIN_THREAD:
+            self.real_sleep(seconds)
 
     def read_clock(self) -> float:
-        self.ahead_us += 10
+        if _thread.get_ident() == MAIN_THREAD:
+            self.ahead_us += 10
         return self.START_S + self.now_ms / 1e3 + self.ahead_us / 1e6
+
+
+REAL_CLOCKS = """datetime.now datetime.utcnow perf_counter perf_counter_ns monotonic_ns process_time
+    process_time_ns thread_time clock_gettime clock_gettime_ns localtime gmtime strftime ctime""".split()
+
+
+def watch_call(frame: FrameType, event: str, function: Any) -> None:
+    """A profiler that notes what the machine does not simulate."""
+    name = function.__qualname__ if event == "c_call" else ""
+    if name in ("start_new_thread", "start_joinable_thread"):
+        note_unsimulated("thread", "%s:%d" % find_own_line(frame))
+    elif name in REAL_CLOCKS and frame.f_code.co_filename in own_files:
+        note_unsimulated(name, "%s:%d" % find_own_line(frame))
+
+
+def note_unsimulated(what: str, place: str) -> None:
+    if os.path.exists(WATCH_PATH):
+        with open(WATCH_PATH, "a", encoding="utf-8") as notes:
+            print(what, place, file=notes)
+
+
+def watch_if_asked() -> None:
+    if os.path.exists(WATCH_PATH):
+        sys.setprofile(watch_call)
+    elif sys.getprofile() is watch_call:
+        sys.setprofile(None)
 
 
 # ---- Events ----
@@ -249,32 +336,90 @@ class Restart(BaseException):
     """A further "init" has come, so the rule's file starts again."""
 
 
-class Events(io.TextIOWrapper):
-    """Standard input. The timers run from one event until the rule asks for the next."""
+def put_back_init() -> None:
+    """Makes the node repeat the event, so that the rule can read it in any way."""
+    os.write(ANSWERS, b"again\n")
 
-    count = 0  # of the lines in this life of the node
-    next_init = ""  # the line that has caused a Restart
+
+def refuse_keyboard(file: str, line: int) -> NoReturn:
+    fail(file, line, words("a rule has no keyboard: use submit", "uma regra não tem teclado: use submit"))
+
+
+def input_without_prompt(prompt: object = "", /) -> str:
+    """Replaces input. Without a prompt, a file may read its events with it."""
+    if prompt:
+        refuse_keyboard(*find_own_line(sys._getframe(1)))
+    return python_input()
+
+
+class Events(io.FileIO):
+    """Standard input for one life of the node. The timers run from an event until the rule asks for the next.
+
+    The first reader gets the events: either the library, or a loop of the file itself.
+    """
+
+    has_begun = False  # the rule has asked for an event
+    own_loop: tuple[str, int] | None = None  # the line that has asked, unless it was the library
+    next_init = b""  # the line that has caused a Restart
     has_ended = False
-    is_reserved = False  # only the library may read
-    machine: SimulatedMachine | None = None
+    is_diverted = False
+    is_inside_line = False
 
-    def readline(self, size: int = -1, /) -> str:  # type: ignore[override]
-        is_library = sys._getframe(1).f_globals is vars(ordem)
-        if self.is_reserved and not is_library:
-            raise EOFError(
-                words("a rule has no keyboard: use submit", "uma regra não tem teclado: use submit")
-            )
+    def divert_children(self) -> None:
+        """What os.system prints at the top of the file is not an answer."""
+        if not self.has_begun:
+            os.dup2(2, 1)
+            self.is_diverted = True
+
+    def begin(self, own_loop: tuple[str, int] | None) -> None:
+        self.has_begun, self.own_loop = True, own_loop
+        if own_loop is not None and self.is_diverted:
+            os.dup2(ANSWERS, 1)
+
+    def readinto(self, buffer: Any, /) -> int:
+        reader = sys._getframe(1)
+        by_library = is_library(reader.f_code.co_filename)
+        is_first = not self.has_begun or self.next_init != b""  # the file may have caught the Restart
+        if is_first:
+            self.begin(None if by_library else find_own_line(reader))
+        elif by_library != (self.own_loop is None):
+            refuse_keyboard(*(self.own_loop or find_own_line(reader)))
+
         set_timers(0, 0)
-        line, self.next_init = self.next_init or super().readline(size), ""
+        data = os.read(0, len(buffer))
         set_timers(EVENT_SECONDS, ALARM_SECONDS)
-        if is_library and self.count > 0 and line.startswith(INIT):
-            self.count, self.next_init = 0, line
+        self.next_init, self.has_ended = b"", data == b""
+        if not self.is_inside_line:
+            self.follow(data, may_restart=by_library and not is_first)
+        self.is_inside_line = not data.endswith(b"\n")
+        buffer[: len(data)] = data
+        return len(data)
+
+    def follow(self, event: bytes, may_restart: bool) -> None:
+        if event.startswith(TICK) and machine is not None:
+            machine.now_ms = json.loads(event)["now_ms"]
+        if not event.startswith(INIT):
+            return
+        is_own_loop = self.own_loop is not None or _thread.get_ident() != MAIN_THREAD
+        if may_restart and not is_own_loop:
+            self.next_init = event
+            put_back_init()
             raise Restart
-        if self.machine is not None:
-            self.machine.follow(line)
-        self.count += 1
-        self.has_ended = line == ""
-        return line
+        if is_own_loop and machine is not None:
+            machine.rewind()
+            watch_if_asked()
+            if _thread._count() > 0:
+                note_unsimulated("thread", NAME)
+
+
+class Output(io.FileIO):
+    """Standard output. What the rule prints before it takes an event is not an answer."""
+
+    def write(self, data: Any, /) -> int:
+        if not events.has_begun and not select.select([0], [], [], 0)[0]:  # it reads without sys.stdin
+            events.begin((NAME, 1))
+            set_timers(0, 0)
+        return os.write(1 if events.has_begun else 2, data)
 
 
 def set_timers(cpu_seconds: int, seconds: int) -> None:
@@ -287,11 +432,22 @@ def on_timer(*_: object) -> None:
     raise TimeoutError(words("the rule does not return", "a regra não retorna"))
 
 
-def run_life(code: CodeType, events: Events) -> bool:
-    """Runs the rule's file from its first line. Returns True if the node restarts."""
+def open_streams() -> None:
+    global events
+    events = Events(0, closefd=False)
+    stdin = io.TextIOWrapper(io.BufferedReader(events), "utf-8")
+    stdout = io.TextIOWrapper(io.BufferedWriter(Output(1, "w", closefd=False)), "utf-8", line_buffering=True)
+    vars(sys).update(stdin=stdin, __stdin__=stdin, stdout=stdout, __stdout__=stdout)
+
+
+def run_life(code: CodeType, init: bytes) -> bytes:
+    """Runs the rule's file from its first line. Returns the next "init" if the node restarts."""
+    select.select([0], [], [])  # Output expects the first event there
     forget_last_life()
-    if events.machine is not None:
-        events.machine.follow(INIT)
+    open_streams()
+    if machine is not None:
+        machine.boot(init)
+        watch_if_asked()
     module = sys.modules["__main__"] = ModuleType("__main__")
     module.__file__ = sys.argv[0]
     try:
@@ -301,10 +457,17 @@ def run_life(code: CodeType, events: Events) -> bool:
     except BaseException as error:
         if not events.next_init and not events.has_ended:
             report(error)
-    if not events.next_init and events.count == 0:
+    if not events.has_begun and not has_living_thread():
         problem = words("the file must end with", "o arquivo deve terminar com")
         fail(NAME, len(read_source(PATH).splitlines()), f"{problem} ordem.run(YourRule)")
-    return events.next_init != ""
+    return events.next_init
+
+
+def has_living_thread() -> bool:
+    """True if a thread outlives the file's last line. It may read the events."""
+    import threading
+
+    return sum(not thread.daemon for thread in threading.enumerate()) > 1
 
 
 def main() -> None:
@@ -315,21 +478,22 @@ def main() -> None:
     if MODE == "check":
         return
 
-    sys.stdin = events = Events(sys.stdin.buffer, encoding="utf-8")
-    events.is_reserved = "ordem" in code.co_names  # without the library, a file answers the events itself
-    if events.is_reserved:
-        ordem._take_stdout()
-    if IS_SIMULATED:
-        events.machine = SimulatedMachine()
     sys.argv = [os.path.join(FOLDER, NAME)]
-    sys.path.append(FOLDER)  # for importlib
-    sys.meta_path.insert(0, OwnFinder)
-    builtins.__import__ = import_own_first
+    sys.path.append(FOLDER)
+    sys.meta_path.insert(sys.meta_path.index(PathFinder), OwnFinder)
+    vars(builtins).update(__import__=import_own_first, input=input_without_prompt)
     signal.signal(signal.SIGPROF, on_timer)
     signal.signal(signal.SIGALRM, on_timer)
+    init = b""
+    if machine is not None:
+        init = sys.stdin.buffer.readline()
+        put_back_init()
     set_timers(EVENT_SECONDS, 3 * ALARM_SECONDS)  # the node waits longer for the first answer
-    while run_life(code, events):
-        pass
+    while init := run_life(code, init):
+        if _thread._count() > THREADS_MAX:
+            os._exit(EXIT_RENEW)
 
 
+events: Events
+machine = SimulatedMachine() if IS_SIMULATED else None
 main()

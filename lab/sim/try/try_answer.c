@@ -4,6 +4,7 @@
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
 #include "lab/rule/rule_program.h"
+#include "lab/rule/rule_watch.h"
 #include "lab/sim/harness/checks.h"
 #include "lab/sim/try/log_story.h"
 #include "lab/sim/try/try_saved.h"
@@ -119,6 +120,18 @@ static struct text story_without_doubt(const struct verdict *verdict)
     return verdict->doubt_at > 0 ? text_cut(story, verdict->doubt_at) : story;
 }
 
+/* Ends the watch over a replay, and prints its finding on a new line. */
+static void print_unsimulated(struct page *page)
+{
+    struct buffer sentence = {0};
+
+    if (rule_watch_end(&sentence)) {
+        fputs("\n    ", page->out);
+        page_print_wrapped(page, buffer_text(&sentence), 4, 4);
+    }
+    buffer_free(&sentence);
+}
+
 static void print_finding(struct search *search, unsigned finding)
 {
     const struct verdict *verdict = finding < FINDING_PROBLEM ? &search->judgement.verdicts[finding] : NULL;
@@ -128,6 +141,7 @@ static void print_finding(struct search *search, unsigned finding)
     if (search_is_promised(search, finding) && search->endless == 0) {
         search_simpler(search, &search->smallest[finding], finding);
     }
+    rule_watch_begin();
     search_replay_smallest(search, finding);
     saved_run_write(search, finding);
     if (finding < FINDING_PROBLEM) {
@@ -141,6 +155,7 @@ static void print_finding(struct search *search, unsigned finding)
     page_print(page, STYLE_BAD, "\n  ✗ ");
     page_print_wrapped(page, buffer_text(&sentence), 4, 4);
     buffer_free(&sentence);
+    print_unsimulated(page);
     fputs(_("\n\n  The smallest run that was found:\n"), page->out);
     log_story_print(search_last_log(search), &search->history, verdict, STORY_LINES, page);
     print_commands(search, finding);
@@ -198,6 +213,29 @@ static void print_success(struct search *search)
     }
 }
 
+static void print_no_verdict(struct search *search)
+{
+    static struct try_run last; /* too large for the stack */
+    bool has_delivered = try_outcome(search->tallies[GUARANTEE_NO_DUPLICATES]) != OUTCOME_UNKNOWN;
+    bool has_numbers = (search->judged & TRY_BIT(GUARANTEE_GAP_FREE)) != 0;
+    FILE *out = search->page.out;
+
+    if (!has_delivered) {
+        fputs(_("\n  The rule delivered nothing, so there is nothing to judge."), out);
+    } else if (search_is_promised(search, GUARANTEE_GAP_FREE) && !has_numbers) {
+        fputs(_("\n  No delivered command has a seq, so gap_free_seq cannot be judged."), out);
+    } else {
+        fputs(_("\n  No run could decide the guarantees with ?. The lab follows a command only\n"
+                "  through messages that have its message_uuid as plain text."),
+              out);
+    }
+    last = search->shared->trial.run;
+    rule_watch_begin();
+    trial_simulate(search, &last, &last, NULL);
+    print_unsimulated(&search->page);
+    fputc('\n', out);
+}
+
 void answer_print_text(struct search *search)
 {
     FILE *out = search->page.out;
@@ -215,7 +253,7 @@ void answer_print_text(struct search *search)
     if (answer_outcome(search) == OUTCOME_HOLDS) {
         print_success(search);
     } else if (answer_outcome(search) == OUTCOME_UNKNOWN) {
-        fputs(_("\n  The rule delivered nothing, so there is nothing to judge.\n"), out);
+        print_no_verdict(search);
     }
     bool is_as_expected = getenv(TRY_EXPECT_VARIABLE) != NULL && answer_outcome(search) == OUTCOME_HOLDS;
     if (choose_finding(search) != FINDINGS && !is_as_expected) {

@@ -7,6 +7,7 @@
 #include "lab/rule/builder/rule_file.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
+#include "lab/rule/rule_watch.h"
 #include "lab/sim/try/rule_copy.h"
 #include "lab/sim/try/try.h"
 
@@ -222,6 +223,7 @@ static int build_for_file(const struct task *task, const char *file, const char 
     }
     setenv(RULE_PROGRAM_VARIABLE, command, 1);
     setenv(RULE_SIMULATED_VARIABLE, "yes", 1);
+    rule_watch_prepare(PATH_OF("%s.built", program));
     return task_compile_for_program(task, program, error);
 }
 
