@@ -92,6 +92,22 @@ void code_copy(const struct grading *grading, struct codes *codes, const struct 
     }
 }
 
+void code_copy_libraries(const struct bundle *files, const struct code *main, const struct result *result)
+{
+    const char *home = main->file->path;
+    size_t home_length = (size_t)(basename(home) - home);
+
+    for (size_t i = 0; i < files->count; i++) {
+        const struct bundle_file *file = &files->files[i];
+        bool is_below =
+            strncmp(file->path, home, home_length) == 0 && strstr(file->path + home_length, "../") == NULL;
+        bool is_library = strcmp(basename(file->path), "ordem.py") == 0 && file != main->file;
+        if (is_below && is_library && file->bytes.bytes != NULL) {
+            path_write(PATH_OF("%s/rule/%s", result->work, file->path + home_length), file->bytes, NULL);
+        }
+    }
+}
+
 void code_copy_list(const struct result *result, const char *folder, struct arguments *out)
 {
     const char *main = PATH_OF("%s/%s", folder, result->main);

@@ -9,6 +9,10 @@
 void code_copy(const struct grading *grading, struct codes *codes, const struct code *main,
                struct result *result);
 
+/* Adds the submission's copies of ordem.py, which are not among its codes. A rule may import one, as in
+ * `from lib import ordem`. */
+void code_copy_libraries(const struct bundle *files, const struct code *main, const struct result *result);
+
 /* Appends the copied sources, the main file first. Each path starts with `folder`. */
 void code_copy_list(const struct result *result, const char *folder, struct arguments *out);
 

@@ -273,6 +273,9 @@ void code_collect(const struct grading *grading, struct result *result)
         result->state = GRADE_NO_RULE;
     } else {
         code_copy(grading, &codes, best.code, result);
+        if (grading->interface == INTERFACE_RULE && result->language == LANGUAGE_PYTHON) {
+            code_copy_libraries(&files, best.code, result);
+        }
         if (grading->due != 0) {
             submission_time_find(grading, result, best.code->file->origin);
         }
