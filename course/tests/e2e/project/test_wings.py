@@ -164,7 +164,10 @@ def long_the_copy_for_students_builds_and_passes_its_tests():
         output = type_in(folder, "make demo")[1]  # on a busy machine, a cell may be "?"
         assert re.search(r"^total order( +[✓✗] \S+){5}\s*$", output, re.M), output
         check_the_refusals(folder)
-        assert " 0 failed" in succeeds(folder, "env -u ORDEM_TESTS -u ORDEM_LONG make test")
+        # The other tiers run the tests themselves. Here, one file in C and one in Python suffice.
+        succeeds(folder, "make --dry-run test")
+        for name in "test_uuid", "test_spellings":
+            assert " 0 failed" in succeeds(folder, f"env -u ORDEM_TESTS -u ORDEM_LONG make test ONLY={name}")
         succeeds(folder, "make short && make package", DPKG_DEB_COMPRESSOR_TYPE="none")
 
         succeeds(folder, "dpkg-deb --extract build/ordem_*.deb image")
