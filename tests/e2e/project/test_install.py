@@ -17,12 +17,12 @@ from released import old_rule
 from tap import main
 
 NOBODY = 65534
+MAKE = "flock", "build/installed.lock", "make"  # two test files may run at once, and share build/installed
 
 
 def make(*arguments):
-    """Two test files may run at once, and share build/installed."""
     done = subprocess.run(
-        ["flock", "build/installed.lock", "make", *arguments],
+        [*MAKE, *arguments],
         cwd=ROOT,
         capture_output=True,
         text=True,
@@ -218,7 +218,7 @@ def long_make_install_recovers_from_a_failed_attempt():
     with tempfile.TemporaryDirectory() as folder:
         os.symlink(shutil.which("false"), f"{folder}/strip")
         failed = subprocess.run(
-            ["make", "--assume-new=LICENSE", "install", f"PREFIX={folder}"],
+            [*MAKE, "--assume-new=LICENSE", "install", f"PREFIX={folder}"],
             cwd=ROOT,
             capture_output=True,
             env=os.environ | {"PATH": f"{folder}:{os.environ['PATH']}"},
