@@ -142,6 +142,12 @@ static void add_obstacle(struct side *side, const char *words)
     }
 }
 
+static void add_violation(struct side *side, const char *story)
+{
+    side->is_violation |= side->obstacle[0] == '\0';
+    add_obstacle(side, story);
+}
+
 /* Returns false after adding an obstacle. */
 static bool read_run(struct side *side, const char *directory, struct run_options *finished,
                      struct report *report)
@@ -164,7 +170,8 @@ static void read_violation(struct side *side, const struct judgement *judgement)
     enum guarantee broken = part_broken_promise(side->plan, judgement, GUARANTEE_COUNT);
 
     if (broken != GUARANTEE_COUNT && side_has_result(side) && side_broken_promise(side) == GUARANTEE_COUNT) {
-        text_copy(side->violation, sizeof side->violation, buffer_text(&judgement->verdicts[broken].story));
+        add_violation(side, STRING_OF(_("with one write at each node, %s"),
+                                      judgement->verdicts[broken].story.bytes));
     }
 }
 
@@ -180,7 +187,6 @@ static bool read_cost(struct side *side, struct side_size *size)
         }
     }
     report_free(&report);
-    add_obstacle(side, side->violation);
     if (size->cost.state != COST_KNOWN) {
         add_obstacle(side, write_cost_obstacle(&size->cost));
     }
@@ -231,6 +237,12 @@ static bool read_experiment(struct side *side)
         return read_partition(side, &finished);
     }
     side->run.showed_own_rule = finished.showed_own_rule;
+    const struct verdict *delivery = &report->judgement.verdicts[GUARANTEE_DELIVERY];
+    bool has_unsent_write = delivery->outcome == OUTCOME_VIOLATED && delivery->evidence_count > 0 &&
+                            event_keeps_write(&report->history.events[delivery->evidence[0]]);
+    if (has_unsent_write) {
+        add_violation(side, delivery->story.bytes);
+    }
     if (!finished.was_staged) {
         explain_timeout(side);
         return false;
@@ -288,7 +300,7 @@ bool side_is_unexpected(const struct side *side)
         (third == FINDING_AGREE) != part_expects_third_write(side->plan, side->run.experiment)) {
         return true;
     }
-    return partition_is_unexpected(&side->partition, &side->run) || side->violation[0] != '\0' ||
+    return partition_is_unexpected(&side->partition, &side->run) || side->is_violation ||
            side_broken_promise(side) != GUARANTEE_COUNT;
 }
 

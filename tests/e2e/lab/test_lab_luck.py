@@ -36,7 +36,7 @@ def lucky(text: str) -> set[str]:
 
 
 def suggested_arguments(text: str) -> list[str]:
-    (command,) = re.findall(r"To break (?:it|them):\n +(.*)", text)
+    (command,) = re.findall(r"To test (?:it|them):\n +(.*)", text)
     return shlex.split(command)[1:]
 
 
@@ -76,7 +76,7 @@ def test_exactly_the_guarantees_with_a_cross_in_the_readme_are_marked():
     for part in PARTS:
         out = judge_harmless_log(part, part)
         assert lucky(out) == broken_in_readme(part), (part, out)
-        assert ("To break" in out) == (part != "paxos"), out
+        assert ("To test" in out) == (part != "paxos"), out
 
 
 def test_logs_of_an_unknown_part_or_of_two_parts_get_no_mark():
@@ -90,7 +90,7 @@ def test_the_suggested_command_breaks_each_marked_guarantee_and_no_promise():
         with scratch_folder() as folder:
             status, out, err = lab(*arguments, "--out", folder, AMQP_URL=shared_broker().url)
         assert status == 1 and verdicts(out, "✗ TITLE") == broken_in_readme(part), (arguments, out + err)
-        assert "To break" not in out, out
+        assert "To test" not in out, out
         assert verdicts(out, r"✗ TITLE.*\(expected.*\)$") == broken_in_readme(part), out
 
 

@@ -42,27 +42,23 @@ def on_timer(statement, ms):
 # ---- writes that a node takes ----
 
 
-def test_a_write_that_is_never_sent_breaks_delivery():
-    status, said = with_edit("run parte2 --ops 6", (SEND, f"static int n; if (n++ == 0) {{ {SEND} }}"))
-    assert status == 1 and "✗ delivery" in said and " try " not in said, said
-
-
 def long_a_write_that_is_sent_late_is_delivered():
     _, said = with_edit("run parte2 --ops 6 --delay 100-200ms", *on_timer(SEND, 7000))
     assert "✓ delivery all 18" in said, said
 
 
 def long_the_demo_misses_no_write_of_any_node():
-    for node, words in ("2", "✗ a write is not delivered"), ("3", "✗ parte2, with one write at each node"):
-        status, said = with_edit("demo parte2", (SEND, f"if (node_name()[4] != '{node}') {{ {SEND} }}"))
-        assert status == 1 and words in said and "✓" not in said, said
+    to_sequencer = "broker_send(INBOX, command);"
+    for part, send, node in ("parte2", SEND, 2), ("parte2", SEND, 3), ("parte3", to_sequencer, 2):
+        status, said = with_edit(f"demo {part}", (send, f"if (node_name()[4] != '{node}') {{ {send} }}"))
+        assert status == 1 and re.search(f"✗ {part}: .*node{node} took SET x", said) and "✓" not in said, said
 
 
 def test_followers_that_number_their_writes_are_found_out():
     status, said = with_edit("run parte4 --ops 6", EACH_NUMBERS)
-    assert status == 1 and "✗ convergence" in said, said
+    assert status == 1 and "✗ convergence" in said and " try " not in said, said
     status, said = with_edit("demo parte4", EACH_NUMBERS)
-    assert status == 1 and "✗ parte4, with one write at each node" in said, said
+    assert status == 1 and "✗ parte4: with one write at each node" in said, said
 
 
 def test_followers_that_forward_their_writes_pass_and_pay():
