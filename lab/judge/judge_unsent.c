@@ -4,12 +4,20 @@
  * and delivered nothing, for JUDGE_UNSENT_WAIT_MS. Otherwise it leaves delivery unknown. */
 #include "lab/judge/judge_parts.h"
 
-/* A short follower refuses a write by printing a sentence, which is in no log. If it has sent other writes,
- * it is not a follower that refuses. */
-static bool refuses_writes(const struct history *history, const struct process *process)
+/* A short follower refuses a write by printing a sentence, which is in no log. So it counts as refusing,
+ * unless some command names it as its sender. The caller frees the array, which is indexed by process. */
+static bool *find_refusers(const struct history *history)
 {
-    return process->is_short && process->send_count == 0 &&
-           text_is(history_text(history, process->role_name), "follower");
+    bool *refuses = memory_new(history->process_count * sizeof *refuses);
+
+    for (size_t p = 0; p < history->process_count; p++) {
+        const struct process *process = &history->processes[p];
+        refuses[p] = process->is_short && text_is(history_text(history, process->role_name), "follower");
+        for (size_t c = 0; refuses[p] && c < history->command_count; c++) {
+            refuses[p] = history->commands[c].sender != process->name;
+        }
+    }
+    return refuses;
 }
 
 /* A delivery also proves the send: a rule may encode a command so that its node does not recognize it. */
@@ -23,18 +31,20 @@ static bool is_unsent(const struct history *history, uint32_t event)
         return false;
     }
     const struct life *life = history_life_of(history, event);
-    return life != NULL && !life->crashed && !refuses_writes(history, &history->processes[line->process]);
+    return life != NULL && !life->crashed;
 }
 
 /* Also finds the line of the oldest unsent write. A client's retry is not another write. */
 static uint64_t count_unsent(const struct history *history, uint32_t *oldest)
 {
     bool *is_counted = memory_new_zeroed(history->texts.count, sizeof *is_counted);
+    bool *refuses = find_refusers(history);
     uint64_t count = 0;
 
     for (uint32_t event = 0; event < history->event_count; event++) {
         const struct event *line = &history->events[event];
-        if (!event_keeps_write(line) || is_counted[line->kept.uuid] || !is_unsent(history, event)) {
+        if (!event_keeps_write(line) || refuses[line->process] || is_counted[line->kept.uuid] ||
+            !is_unsent(history, event)) {
             continue;
         }
         if (count == 0 || line->wall_us < history_time(history, *oldest)) {
@@ -44,7 +54,22 @@ static uint64_t count_unsent(const struct history *history, uint32_t *oldest)
         count++;
     }
     free(is_counted);
+    free(refuses);
     return count;
+}
+
+/* `number` is an index of the interventions. */
+static bool is_resumed(const struct history *history, size_t number)
+{
+    uint32_t target = history->events[history->interventions[number].event].target;
+
+    for (size_t i = number + 1; i < history->intervention_count; i++) {
+        const struct event *line = &history->events[history->interventions[i].event];
+        if (line->kind == EVENT_RESUME && line->target == target) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns true if a rule may have waited for a process or a link that was down. */
@@ -53,7 +78,9 @@ static bool has_outage(const struct history *history)
     bool found = history->lost_link_count > 0;
 
     for (size_t i = 0; i < history->intervention_count; i++) {
-        found |= history->events[history->interventions[i].event].kind == EVENT_KILL;
+        enum event_kind kind = history->events[history->interventions[i].event].kind;
+        found |=
+            kind == EVENT_KILL || kind == EVENT_PARTITION || (kind == EVENT_PAUSE && !is_resumed(history, i));
     }
     for (size_t p = 0; p < history->process_count; p++) {
         found |= history->processes[p].has_crashed || history->processes[p].life_count > 1;
@@ -68,13 +95,14 @@ static bool restarts_wait(const struct event *line)
     return line->kind == EVENT_DELIVER || line->kind == EVENT_READY || event_is_intervention(line) || is_back;
 }
 
-/* The wait begins at `since_us` at the earliest, and ends when the first replica leaves. */
+/* The wait begins at `since_us` at the earliest, and ends when the first replica leaves. The logs of a
+ * running group do not show how long it has been silent. */
 static bool has_waited(const struct history *history, int64_t since_us)
 {
-    int64_t end_us = INT64_MAX;
+    int64_t end_us = history->running ? history->watched_us : INT64_MAX;
 
     for (const struct life *life = history->lives; life < history->lives + history->life_count; life++) {
-        if (history->processes[life->process].role == ROLE_REPLICA) {
+        if (history->processes[life->process].role == ROLE_REPLICA && (life->left || !history->running)) {
             end_us = MIN(end_us, life->leaving_us);
         }
     }
@@ -98,11 +126,13 @@ static const char *find_doubt(const struct judging *judging, uint32_t event)
         return _("{1} took {2} and did not send it, but a process or a link was down: run again without "
                  "that fault");
     }
-    if (history->running || !has_waited(history, history_time(history, event))) {
-        return _("{1} took {2} and has not sent it yet: wait {3} s after the last delivery, then stop the "
-                 "nodes");
+    if (has_waited(history, history_time(history, event))) {
+        return NULL;
     }
-    return NULL;
+    if (history->watched_us != 0) {
+        return _("{1} took {2} and has not sent it yet: judge again {3} s after the last delivery");
+    }
+    return _("{1} took {2} and has not sent it yet: wait {3} s after the last delivery, then stop the nodes");
 }
 
 void judge_unsent(struct judging *judging, struct verdict *verdict)

@@ -113,6 +113,21 @@ static void only_its_own_crash_excuses_a_node(void **state)
     end_with(&made, OUTCOME_HOLDS, "all 3 deliveries");
 }
 
+static void a_rule_may_wait_for_a_node_that_is_paused_or_cut_off(void **state)
+{
+    (void)state;
+    const char *const faults[] = {"pause", "partition"};
+    struct made_logs made;
+
+    for (size_t i = 0; i < COUNT_OF(faults); i++) {
+        begin(&made);
+        made_lab(&made, faults[i], "node1");
+        made_lab(&made, "resume", "node3");
+        stop_after(&made, 20000);
+        end_with(&made, OUTCOME_UNKNOWN, "a process or a link was down");
+    }
+}
+
 static void a_group_that_sends_nothing_gets_no_verdict(void **state)
 {
     (void)state;
@@ -144,7 +159,8 @@ static void a_short_follower_may_refuse_all_writes(void **state)
     end_with(&made, OUTCOME_HOLDS, "all 3 deliveries");
 
     begin_with_short_follower(&made);
-    broadcast(&made, &later);
+    made_send(&made, "node1", &later); /* node2 has forwarded it inside a control message */
+    made_deliver_at_all(&made, &later);
     stop_after(&made, 20000);
     end_with(&made, OUTCOME_VIOLATED, "1 write was never sent");
 }
@@ -153,5 +169,6 @@ UNIT_MAIN(cmocka_unit_test(a_write_is_lost_after_ten_seconds),
           cmocka_unit_test(a_delivery_or_a_pause_restarts_the_wait),
           cmocka_unit_test(a_late_or_unrecognized_send_is_not_a_loss),
           cmocka_unit_test(only_its_own_crash_excuses_a_node),
+          cmocka_unit_test(a_rule_may_wait_for_a_node_that_is_paused_or_cut_off),
           cmocka_unit_test(a_group_that_sends_nothing_gets_no_verdict),
           cmocka_unit_test(a_short_follower_may_refuse_all_writes))

@@ -122,7 +122,8 @@ void trial_expect_repeatable(struct search *search, bool repeated)
         fprintf(search->page.out,
                 _("  %s: the rule is not deterministic.\n"
                   "  Two runs with the same events had different results. A rule must not use\n"
-                  "  random numbers, clocks, files or uninitialised variables.\n"),
+                  "  random numbers, clocks, threads, files or uninitialised variables.\n"
+                  "  Take the time from tick, or test the rule with lab run.\n"),
                 search->rule);
         search_finish(search, OUTCOME_UNKNOWN);
     }
