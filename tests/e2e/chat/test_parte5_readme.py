@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import uuid
 from pathlib import Path
 
 from chat import read_changes
@@ -16,9 +17,12 @@ from chat_steps import posts_in
 from logs import read_log
 from ordem import LIMIT, ROOT, environment_without, program, scratch_folder, wait_until
 from ports import hold_port
+from repository_copy import type_in
 from tap import main
 
 PART = os.path.join(ROOT, "parte5-chat")
+DATA = "build/by-hand/data"
+SERVERS = {"server1", "server2", "server3"}
 
 # The default ports on which each role listens, and to which it connects. The tests replace them by free ones.
 PORTS = {
@@ -95,13 +99,16 @@ class Terminals:
 
     def log_file_of(self, line):
         named = re.search(r"LOG_FILE=(\S+)", line)
-        return os.path.join(self.folder, named[1] if named else f"{len(self.processes)}.jsonl")
+        return os.path.join(self.folder, named[1] if named else f"{uuid.uuid4()}.jsonl")
 
     def type(self, line):
         """Starts a command of the page, and returns when its process is ready. An `export` applies to all
         later commands."""
         if line.startswith("export "):
             self.exported |= dict(word.split("=", 1) for word in self.with_free_ports(line).split()[1:])
+            return
+        if line.startswith("rm "):
+            subprocess.run(line, shell=True, cwd=self.folder, check=True)
             return
         role = line.split()[-1]
         log = self.log_file_of(line)
@@ -131,6 +138,13 @@ class Terminals:
         assert (done.returncode, done.stderr) == (0, ""), done
         return done.stdout.splitlines()
 
+    def stop_all(self):
+        while self.processes:
+            process, _ = self.processes[-1]
+            process.terminate()
+            process.wait(LIMIT)
+            self.processes.pop()
+
     def leader(self):
         """The process whose log says that it leads."""
         for process, log in self.processes:
@@ -159,69 +173,86 @@ def test_the_first_session_of_the_readme_works():
     assert re.findall(r"\[sala\] ana: (.*)", done.stdout) == ["bom dia", "de novo"], done
 
 
-def test_the_terminals_run_as_the_page_says():
-    typed, (compare,), _ = blocks(section("Start the processes"), "sh")
+def wait_for_posts(terminals, servers, posts):
+    for name in servers:
+        file = os.path.join(terminals.folder, DATA, name, "publications.json")
+        wait_until(lambda: posts <= set(posts_in(read_changes(file))), f"{posts} on the disk of {name}")
+
+
+def follow_recipe(terminals):
+    """Starts the processes of the first recipe, and types its session."""
+    *members, client = blocks(section("Start the processes"), "sh")[0]
     session = blocks(section("Start the processes"), "")[0]
+    for line in members:
+        terminals.type(line)
+
+    # Until a server has a change from the primary, it may answer with stale data.
+    files = [Path(terminals.folder, DATA, name, "users.json") for name in SERVERS]
+    wait_until(lambda: all(file.stat().st_size for file in files), "a change on the disk of each server")
+    shown = terminals.session(typed_lines(session), LOG_FILE=terminals.log_file_of(client))
+    assert shown == printed_lines(session), shown
+    wait_for_posts(terminals, SERVERS, {"bom dia"})
+
+
+def kill_primary(terminals):
+    """Checks that the chat continues, and returns the name of the killed server."""
+    primary = wait_until(terminals.leader, "a primary")
+    primary.kill()
+    name = terminals.name_of(primary)
+
+    terminals.session(["login ana", "pub sala de novo"])
+    wait_for_posts(terminals, SERVERS - {name}, {"bom dia", "de novo"})
+    history = terminals.session(["login ana", "history sala"])
+    found = [line for line in history if "ana" in line]
+    assert found == ["[sala] ana: bom dia", "[sala] ana: de novo"], history
+    return name
+
+
+def stop_and_judge(terminals, options=""):
+    (compare,) = blocks(section("Start the processes"), "sh")[1]
+    terminals.stop_all()
+    status, output = type_in(terminals.folder, f"{compare} {options}")
+    assert status == 0 and re.search(r"✓ nothing acknowledged lost +[1-9]", output), output
+
+
+def test_the_recipe_gets_a_verdict_twice_and_after_a_kill():
     with Terminals() as terminals:
-        for line in typed:
-            if not line.endswith(" client"):
-                terminals.type(line)
+        for _ in range(2):
+            follow_recipe(terminals)
+            stop_and_judge(terminals)
+        follow_recipe(terminals)
+        stop_and_judge(terminals, f"--killed {kill_primary(terminals)}")
 
-        # Until a server has a change from the primary, it may answer with stale data.
-        wait_until(
-            lambda: all(
-                os.path.getsize(os.path.join(terminals.folder, f"data/server{n}/users.json"))
-                for n in (1, 2, 3)
-            ),
-            "a change on the disk of each server",
-        )
 
-        shown = terminals.session(typed_lines(session), LOG_FILE=terminals.log_file_of(typed[-1]))
-        shown = [line for line in shown if not line.startswith("[sala] bot-")]  # it may choose that channel
-        assert shown == printed_lines(session), shown
-
-        first = wait_until(terminals.leader, "a primary")
-        first.kill()
-        others = {"server1", "server2", "server3"} - {terminals.name_of(first)}
-
-        def has_both(name):
-            changes = read_changes(os.path.join(terminals.folder, f"data/{name}/publications.json"))
-            return {"bom dia", "de novo"} <= set(posts_in(changes))
-
-        terminals.session(["login ana", "pub sala de novo"])
-        wait_until(lambda: all(has_both(name) for name in others), f"both messages on the disks of {others}")
-        again = terminals.session(["login ana", "history sala"])
-        found = [line for line in again if "ana" in line]
-        assert found == ["[sala] ana: bom dia", "[sala] ana: de novo"], again
+def test_the_recipe_gets_a_verdict_with_a_bot_and_a_restart():
+    with Terminals() as terminals:
+        follow_recipe(terminals)
+        terminals.type(blocks(section("Watch the logs"), "sh")[0][0])
+        name = kill_primary(terminals)
 
         bot, _ = terminals.processes[-1]
         bot.terminate()
         bot.wait(LIMIT)
-        terminals.type(next(line for line in typed if line.startswith(f"NODE_ID={terminals.name_of(first)}")))
-        files = [Path(terminals.folder, f"data/server{n}/publications.json") for n in (1, 2, 3)]
+        recipe = blocks(section("Start the processes"), "sh")[0]
+        terminals.type(next(line for line in recipe if line.startswith(f"NODE_ID={name}")))
+        files = [Path(terminals.folder, DATA, server, "publications.json") for server in SERVERS]
         wait_until(lambda: len({file.read_bytes() for file in files}) == 1, "equal disks")
-        for process, _ in reversed(terminals.processes):
-            process.terminate()
-            process.wait(LIMIT)
-        judged = subprocess.run(
-            compare, shell=True, cwd=terminals.folder, capture_output=True, text=True, timeout=LIMIT
-        )
-        assert judged.returncode == 0 and re.search(
-            r"nothing acknowledged lost +[1-9]", judged.stdout
-        ), judged
+        stop_and_judge(terminals)
 
 
 def test_the_terminals_of_a_shared_volume_run_as_the_page_says():
     terminals_of, _, shared = blocks(section("Start the processes"), "sh")
     session = blocks(section("Start the processes"), "")[1]
     with Terminals() as terminals:
-        for line in [line for line in terminals_of if re.search("broker|proxy", line)] + shared:
-            terminals.type(line)
-        shown = terminals.session(typed_lines(session))
-        assert shown == printed_lines(session), shown
+        for _ in range(2):
+            terminals.stop_all()
+            for line in [line for line in terminals_of if re.search("^rm |broker|proxy", line)] + shared:
+                terminals.type(line)
+            shown = terminals.session(typed_lines(session))
+            assert shown == printed_lines(session), shown
 
         def owner():
-            with open(os.path.join(terminals.folder, "data/shared/leader.lock"), encoding="utf-8") as file:
+            with open(os.path.join(terminals.folder, DATA, "shared/leader.lock"), encoding="utf-8") as file:
                 return json.load(file)["owner"]
 
         def known_leader():
@@ -242,7 +273,7 @@ def test_messagepack_is_as_much_shorter_as_the_page_says():
 
     with Terminals() as terminals:
         for line in typed:
-            if re.search("broker|proxy|export|reference|server", line):
+            if re.search("^rm |broker|proxy|export|reference|server", line):
                 terminals.type(line)
         terminals.session(["login ana", "create geral"])
         sizes = []

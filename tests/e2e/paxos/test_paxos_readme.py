@@ -162,42 +162,48 @@ def test_every_line_is_answered_as_the_page_says():
     wait_until(all_known, "a session of which every outcome is known")
 
 
-def test_the_recipe_of_the_readme_ends_with_a_verdict():
+def follow_recipe(cluster, kills):
+    """Returns the result of the recipe's `lab compare`."""
     section = pathlib.Path(ROOT, "paxos/README.md").read_text(encoding="utf-8").split("\n## ")[2]
+    section = re.sub(r"\b8\d0\d\b", lambda port: str(cluster.ports[int(port[0])]), section)
+    section = re.sub(r"build/(paxos|lab) ", lambda name: program(name[1]) + " ", section)
+    lists = dict(re.findall(r"^export (\w+)=(.*)", section, re.M))
+    shell = {"cwd": cluster.folder, "env": environment_without("NET_", "LOG_", "NODE_ID") | lists}
+    *members, client, compare = (
+        ["env", *line.split()] for line in re.findall(r"^(?:\w+=|/).*", section, re.M)
+    )
+
+    subprocess.run(re.search(r"^rm .*", section, re.M)[0], shell=True, check=True, **shell)
+    assert not [path for path in pathlib.Path(cluster.folder).rglob("*") if path.is_file()], "old data"
+    silent = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.DEVNULL)
+    cluster.processes = [subprocess.Popen(line, **silent, **shell) for line in members]
+
+    def leader():
+        return next((number for number in (1, 2) if cluster.answers(8000 + number, "/leader-status")), None)
+
+    wait_until(leader, "a leader")
+    subprocess.run(client, input=b"SET x 1\nGET x\nEXIT\n", capture_output=True, check=True, **shell)
+    wait_until(
+        lambda: all(cluster.answers(port, "/resource/x?stale=true") for port in (8201, 8202)), "both learners"
+    )
+    if kills:
+        name = f"proposer-{wait_until(leader, 'a leader')}"
+        next(process for process in cluster.processes if name in " ".join(process.args)).kill()
+        compare += ["--killed", name]
+    for process in cluster.processes:
+        process.send_signal(signal.SIGINT)
+        process.wait(LIMIT)
+    return subprocess.run(compare, capture_output=True, text=True, timeout=LIMIT, **shell)
+
+
+def test_the_recipe_of_the_readme_gets_a_verdict_twice_and_after_a_kill():
     with Cluster() as cluster:
         cluster.held += hold_ports(1)
         cluster.ports[8002] = cluster.held[-1].getsockname()[1]
-        section = re.sub(r"\b8\d0\d\b", lambda port: str(cluster.ports[int(port[0])]), section)
-        section = re.sub(r"build/(paxos|lab) ", lambda name: program(name[1]) + " ", section)
-        lists = dict(re.findall(r"^export (\w+)=(.*)", section, re.M))
-        shell = {"cwd": cluster.folder, "env": environment_without("NET_", "LOG_", "NODE_ID") | lists}
-        *members, client, compare = (
-            ["env", *line.split()] for line in re.findall(r"^(?:\w+=|/).*", section, re.M)
-        )
-
-        os.makedirs(os.path.join(cluster.folder, "build/by-hand"))
-        for line in members:
-            cluster.processes.append(
-                subprocess.Popen(
-                    line,
-                    stdin=subprocess.DEVNULL,
-                    stdout=subprocess.DEVNULL,
-                    stderr=subprocess.DEVNULL,
-                    **shell,
-                )
-            )
-        wait_until(lambda: any(cluster.answers(port, "/leader-status") for port in (8001, 8002)), "a leader")
-        subprocess.run(client, input=b"SET x 1\nGET x\nEXIT\n", capture_output=True, check=True, **shell)
-        wait_until(
-            lambda: all(cluster.answers(port, "/resource/x?stale=true") for port in (8201, 8202)),
-            "both learners",
-        )
-        for process in cluster.processes:
-            process.send_signal(signal.SIGINT)
-            process.wait(LIMIT)
-
-        done = subprocess.run(compare, capture_output=True, text=True, timeout=LIMIT, **shell)
-        assert done.returncode == 0 and "✓ total order" in done.stdout and "? " not in done.stdout, done
+        os.mkdir(os.path.join(cluster.folder, "build"))
+        for kills in (False, False, True):
+            done = follow_recipe(cluster, kills)
+            assert done.returncode == 0 and "✓ total order" in done.stdout and "? " not in done.stdout, done
 
 
 def test_the_page_names_every_endpoint():
