@@ -5,8 +5,8 @@ import json
 import sys
 from pathlib import Path
 
-from ordem import ROOT, scratch_folder
-from short_edits import short
+from ordem import ROOT, lab, scratch_folder
+from rabbitmq import shared_broker
 from tap import main
 
 
@@ -15,7 +15,9 @@ def check_cost(title, file):
     row = next(line for line in page.splitlines() if line.startswith(f"| {title}")).strip("| ").split(" | ")
     options = "--rule", f"{ROOT}/course/tests/rules/short/{file}", "--nodes", "3,5,7", "--json"
     with scratch_folder() as folder:
-        _, out, err = short("demo", folder, f"parte{row[1]}", *options)
+        _, out, err = lab(
+            "demo", f"parte{row[1]}", "--short", *options, "--out", folder, AMQP_URL=shared_broker().url
+        )
     prices = json.loads(out)["parts"][0]["prices"]
     messages = [f"{round(price['messages_per_command'], 1):g}" for price in prices]
     delays = dict.fromkeys(str(price["delays"]) for price in prices)
