@@ -4,6 +4,8 @@
  * and delivered nothing, for JUDGE_UNSENT_WAIT_MS. Otherwise it leaves delivery unknown. */
 #include "lab/judge/judge_parts.h"
 
+#include "lab/plan/patience.h"
+
 /* A short follower refuses a write by printing a sentence, which is in no log. So it counts as refusing,
  * unless some command names it as its sender. The caller frees the array, which is indexed by process. */
 static bool *find_refusers(const struct history *history)

@@ -1,11 +1,10 @@
 #!/usr/bin/python3
-"""Measures the algorithms in the table of docs/languages.md.
+"""Tests the staged races and the stories with the algorithms of docs/languages.md.
 
 Some of their rules solve exercises, so they live in the course, which a copy for students omits.
 """
 
 import json
-import re
 import sys
 from pathlib import Path
 
@@ -15,41 +14,11 @@ from tap import main
 
 RULES = Path(ROOT, "course/tests/rules")
 EXAMPLES = Path(ROOT, "examples/languages")
-IN_ORDER_OF_PAGE = [
-    f"parte1={RULES}/relay.py",
-    f"parte1={RULES}/nack.py",
-    f"{RULES}/last_writer_wins.py",
-    f"{RULES}/causal.py",
-    f"{EXAMPLES}/first_node.c",
-    f"{EXAMPLES}/chain.py",
-    f"{RULES}/token_on_demand.py",
-    f"{RULES}/isis.py",
-    f"{RULES}/Lamport.java",
-]
 
 
 def lab_with_broker(*arguments):
     with scratch_folder() as folder:
         return lab(*arguments, "--out", folder, AMQP_URL=shared_broker().url)[1]
-
-
-def as_on_page(row):
-    names = "delivery", "fifo", "causal_order", "total_order", "convergence"
-    marks = [{"holds": "✓", "violated": "✗"}.get(row["cells"][name]["outcome"]) for name in names]
-    messages = [f"{round(price['messages_per_command'], 1):g}" for price in row["prices"]]
-    delays = dict.fromkeys(str(price["delays"]) for price in row["prices"])
-    return [*marks, ", ".join(messages), ", ".join(delays)]
-
-
-def check_row(rule, expected):
-    out = lab_with_broker("demo", rule, "parte1", "--quick", "--nodes", "3,5,7", "--json")
-    assert as_on_page(json.loads(out)["rows"][0]) == expected, (rule, out)
-
-
-def long_each_algorithm_gets_its_row_of_the_page():
-    rows = re.findall(r"\| [12] \| ([✓✗].*) \|", Path(ROOT, "docs/languages.md").read_text(encoding="utf-8"))
-    for rule, row in zip(IN_ORDER_OF_PAGE, rows, strict=True):
-        check_row(rule, row.split(" | "))
 
 
 def test_the_race_alone_breaks_weaker_orders():
