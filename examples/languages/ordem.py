@@ -122,7 +122,6 @@ def run(rule_class: Any) -> None:
 # ---- Events. A rule needs nothing below this line. ----
 
 _STATE = "next_seq", "known_seq", "installed", "epoch", "known_epoch", "leading"
-_ANSWERS = os.dup(1)  # standard output, before anything redirects it
 
 
 class _NotAnAction(TypeError):
@@ -139,12 +138,14 @@ def _is_importing(frame: FrameType | None) -> bool:
     return frame is not None
 
 
+@functools.lru_cache(maxsize=None)
 def _take_stdout() -> TextIO:
     """Returns the channel for the answers. All other output then goes to standard error."""
+    answers = open(os.dup(1), "w", encoding="utf-8")
     os.dup2(2, 1)
     sys.stdout.flush()
     sys.stdout = sys.stderr
-    return open(_ANSWERS, "w", encoding="utf-8", closefd=False)
+    return answers
 
 
 def _tick(handler: Any, now_ms: int) -> Any:

@@ -4,6 +4,7 @@ import java.io.*;
 import java.lang.reflect.*;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.*;
+import java.security.*;
 import java.util.*;
 import java.util.stream.*;
 
@@ -162,7 +163,7 @@ public class RuleMain {
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         private final Thread mainThread = Thread.currentThread();
         private InputStream line = InputStream.nullInputStream();
-        private String nextInit; // the line that has caused a Restart
+        private String nextInit; // the first line of the next life, if it has been read
         private boolean wasRead; // in this life of the node
         private boolean restarts;
 
@@ -252,6 +253,28 @@ public class RuleMain {
         }
     }
 
+    /** The source of UUID.randomUUID in a simulation, where a static id must be the same in each life. */
+    public static class Entropy extends SecureRandomSpi {
+        private static final long serialVersionUID = 1;
+        private static final Random SOURCE = new Random();
+
+        @SuppressWarnings("serial")
+        static void install() {
+            Provider provider = new Provider("Ordem", "1", "") { };
+            provider.put("SecureRandom.Repeatable", Entropy.class.getName());
+            Security.insertProviderAt(provider, 1);
+        }
+
+        @Override
+        protected void engineNextBytes(byte[] bytes) { SOURCE.nextBytes(bytes); }
+
+        @Override
+        protected void engineSetSeed(byte[] ignored) { }
+
+        @Override
+        protected byte[] engineGenerateSeed(int length) { return new byte[length]; }
+    }
+
     /** Returns the rule's own classes. */
     private static List<Class<?>> readClasses(Path folder) throws IOException, ClassNotFoundException {
         List<Class<?>> classes = new ArrayList<>();
@@ -270,11 +293,9 @@ public class RuleMain {
         return classes;
     }
 
-    private static final Set<Class<?>> VALUES = Set.of(String.class, UUID.class, Integer.class, Long.class);
-
     private static boolean hasStaticState(Class<?> type) {
         for (Field field : type.getDeclaredFields()) {
-            boolean isValue = field.getType().isPrimitive() || VALUES.contains(field.getType());
+            boolean isValue = field.getType().isPrimitive() || field.getType() == String.class;
             boolean isConstant = isValue && Modifier.isFinal(field.getModifiers()) || field.isEnumConstant();
             if (Modifier.isStatic(field.getModifiers()) && !isConstant && !field.isSynthetic()) {
                 return true;
@@ -307,6 +328,8 @@ public class RuleMain {
         if (usesLogging) { // Java's loggers outlive the rule's classes; this closes their handlers
             java.util.logging.LogManager.getLogManager().readConfiguration();
         }
+        Entropy.SOURCE.setSeed(Objects.hashCode(events.nextInit)); // that event names the node
+        long earlierEvents = eventCount;
         ClassLoader loader = events.restarts ? new Life() : ClassLoader.getSystemClassLoader();
         Thread.currentThread().setContextClassLoader(loader);
         try {
@@ -314,11 +337,11 @@ public class RuleMain {
             main.setAccessible(true);
             main.invoke(null, (Object) new String[0]);
         } catch (ReflectiveOperationException | LinkageError failure) {
-            if (events.nextInit == null) {
+            if (events.nextInit == null || eventCount == earlierEvents) {
                 fail(failure);
             }
         }
-        return events.nextInit != null;
+        return events.nextInit != null && eventCount > earlierEvents;
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -328,6 +351,10 @@ public class RuleMain {
         Events events = new Events();
 
         events.restarts = classes.stream().anyMatch(RuleMain::hasStaticState);
+        if (events.restarts && System.getenv("ORDEM_RULE_SIMULATED") != null) {
+            events.nextInit = events.lines.readLine();
+            Entropy.install();
+        }
         System.setIn(events);
         System.setOut(new PrintStream(new Output(), true, "UTF-8"));
         System.setErr(new PrintStream(SCREEN, true, "UTF-8"));

@@ -6,6 +6,7 @@ modules. `check` only compiles. The variables are those of rule_program.h, rule_
 
 from __future__ import annotations
 
+import _posixsubprocess
 import _thread
 import ast
 import builtins
@@ -227,10 +228,7 @@ def import_own_first(
     is_rule = importer.get("__name__") in own_modules
     if is_rule and level == 0 and hides_other_module(name.partition(".")[0], importer.get("__file__", "")):
         return python_import(name, {"__package__": PACKAGE}, locals, fromlist, 1)
-    module = python_import(name, globals, locals, fromlist, level)
-    if name == "ordem" and hasattr(module, "_ANSWERS"):
-        events.divert_children()
-    return module
+    return python_import(name, globals, locals, fromlist, level)
 
 
 def forget_last_life() -> None:
@@ -259,17 +257,18 @@ class SimulatedMachine:
         python_import("queue")  # it and `threading` keep the real clock for their timeouts
         self.random = random
         self.entropy = random.Random()  # of the operating system; the rule's own seed does not affect it
-        seed, self.real_sleep = random.seed, time.sleep
+        seed, self.real_sleep = random.Random.seed, time.sleep
 
-        def seed_repeatably(a: Any = None, version: int = 2) -> None:
-            seed(self.entropy.getrandbits(64) if a is None else a, version)
+        def seed_repeatably(generator: Any, a: Any = None, version: int = 2) -> None:
+            seed(generator, self.entropy.getrandbits(64) if a is None else a, version)
 
-        replacements: dict[tuple[ModuleType, str], Any] = {
+        replacements: dict[tuple[object, str], Any] = {
             (time, "sleep"): self.sleep,
             (time, "time"): self.read_clock,
             (time, "monotonic"): self.read_clock,
             (time, "time_ns"): lambda: int(self.read_clock() * 1e9),
-            (random, "seed"): seed_repeatably,
+            (random.Random, "seed"): seed_repeatably,
+            (random, "seed"): functools.partial(seed_repeatably, vars(random)["_inst"]),
             (random, "_urandom"): self.entropy.randbytes,  # for `secrets`
             (os, "urandom"): self.entropy.randbytes,  # for uuid4
         }
@@ -362,26 +361,15 @@ class Events(io.FileIO):
     own_loop: tuple[str, int] | None = None  # the line that has asked, unless it was the library
     next_init = b""  # the line that has caused a Restart
     has_ended = False
-    is_diverted = False
     is_inside_line = False
-
-    def divert_children(self) -> None:
-        """What os.system prints at the top of the file is not an answer."""
-        if not self.has_begun:
-            os.dup2(2, 1)
-            self.is_diverted = True
-
-    def begin(self, own_loop: tuple[str, int] | None) -> None:
-        self.has_begun, self.own_loop = True, own_loop
-        if own_loop is not None and self.is_diverted:
-            os.dup2(ANSWERS, 1)
 
     def readinto(self, buffer: Any, /) -> int:
         reader = sys._getframe(1)
         by_library = is_library(reader.f_code.co_filename)
         is_first = not self.has_begun or self.next_init != b""  # the file may have caught the Restart
         if is_first:
-            self.begin(None if by_library else find_own_line(reader))
+            self.has_begun = True
+            self.own_loop = None if by_library else find_own_line(reader)
         elif by_library != (self.own_loop is None):
             refuse_keyboard(*(self.own_loop or find_own_line(reader)))
 
@@ -417,9 +405,20 @@ class Output(io.FileIO):
 
     def write(self, data: Any, /) -> int:
         if not events.has_begun and not select.select([0], [], [], 0)[0]:  # it reads without sys.stdin
-            events.begin((NAME, 1))
+            events.has_begun = True
             set_timers(0, 0)
         return os.write(1 if events.has_begun else 2, data)
+
+
+def start_child(start: Any, *arguments: Any, **options: Any) -> Any:
+    """What a child process prints, as for os.system("clear"), is not an answer."""
+    stdout = os.dup(1)
+    os.dup2(2, 1)
+    try:
+        return start(*arguments, **options)
+    finally:
+        os.dup2(stdout, 1)
+        os.close(stdout)
 
 
 def set_timers(cpu_seconds: int, seconds: int) -> None:
@@ -482,6 +481,8 @@ def main() -> None:
     sys.path.append(FOLDER)
     sys.meta_path.insert(sys.meta_path.index(PathFinder), OwnFinder)
     vars(builtins).update(__import__=import_own_first, input=input_without_prompt)
+    for module, name in (os, "system"), (os, "posix_spawn"), (_posixsubprocess, "fork_exec"):
+        setattr(module, name, functools.partial(start_child, getattr(module, name)))
     signal.signal(signal.SIGPROF, on_timer)
     signal.signal(signal.SIGALRM, on_timer)
     init = b""

@@ -95,7 +95,7 @@ STARTS_ANEW = "from lib import state\nassert not state.used\nstate.used = True\n
 IN_PYTHON = {
     "uuid": {"order.py": python_rule(WITH_ID, "import random, uuid\nrandom.seed(7)\nME = uuid.uuid4()")},
     "tick": {"order.py": python_rule(BATCHES)},
-    "loop": {"order.py": "import os, ordem\nos.system('echo hello')\n" + OWN_LOOP},
+    "loop": {"order.py": "import os, subprocess, ordem\nos.system('id')\nsubprocess.run('id')\n" + OWN_LOOP},
     "thread": {"order.py": SLEEPER + CHAIN},
     "lib": {
         "order.py": STARTS_ANEW + CHAIN.replace("import ordem", "from lib import ordem"),
@@ -144,6 +144,11 @@ IN_JAVA = {
         "Order.java": java_chain(
             'static final Logger LOG = Logger.getLogger("chain");',
             "LOG.addHandler(new ConsoleHandler()); if (LOG.getHandlers().length > 1) throw new Error();",
+        )
+    },
+    "id": {
+        "Order.java": java_chain("static UUID id = UUID.randomUUID();").replace(
+            "{ send(command", '{ command.put("stamp", id.toString()); send(command'
         )
     },
     "timer": {

@@ -11,7 +11,7 @@ from tap import main
 from test_handout import borrow_build, hand_out
 
 sys.path.append(f"{ROOT}/tests/e2e/rules")
-from rule_files import CHAIN, IN_JAVA, IN_PYTHON, WITH_ID, java_chain, python_rule, write_files
+from rule_files import CHAIN, IN_JAVA, IN_PYTHON, WITH_ID, java_chain, python_rule, write_files  # noqa: E402
 
 PASSES, FAILS, NO_VERDICT = 0, 1, 2
 
