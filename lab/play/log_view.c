@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #define DEFAULT_COLUMNS 80
+#define LINES_MAX       1000 /* at a time, so that a flood leaves the prompt its turn */
 
 static bool field_is(const struct json_object *event, const char *name, const char *values)
 {
@@ -93,6 +94,10 @@ static void add_line(struct log_view *view, struct text json)
 
 void log_view_add(struct log_view *view, struct text json)
 {
+    if (view->count == LINES_MAX) {
+        view->skipped++;
+        return;
+    }
     if (json_object_read(&view->event, json, NULL) != 0) {
         return;
     }
@@ -119,7 +124,10 @@ bool log_view_show(struct log_view *view, struct prompt *prompt)
         prompt_answer(prompt, is_faint ? "\x1b[2m%s\x1b[0m\n" : "%s\n", buffer_string(text));
         buffer_free(text);
     }
-    view->count = 0;
+    if (view->skipped > 0) {
+        prompt_answer(prompt, _("lab: further lines, only in the log files: %zu\n"), view->skipped);
+    }
+    view->count = view->skipped = 0;
     return has_lines;
 }
 

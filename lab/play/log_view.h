@@ -15,6 +15,7 @@ struct log_view {
     bool digests_ids;            /* see log_short.h */
     struct log_view_line *lines; /* not shown yet, in the order of time */
     size_t count, capacity;
+    size_t skipped;           /* the lines that came when the view was full */
     bool follows_post;        /* the chat's last change was a post */
     struct json_object event; /* reused for each line */
 };

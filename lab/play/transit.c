@@ -46,6 +46,10 @@ static bool is_holding(const struct transit *transit)
 void transit_read_log_line(struct transit *transit, struct text json)
 {
     board_read_log_line(&transit->board, json);
+    /* Only `lab live` shows the deliveries, and each would make later lines slower. */
+    for (int card = 0; card < transit->scene.card_count; card++) {
+        board_clear(&transit->board, card, PLACE_DELIVERED);
+    }
 }
 
 void transit_look(struct transit *transit)

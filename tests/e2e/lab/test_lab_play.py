@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 
 import pika
 
@@ -493,6 +494,26 @@ def test_the_standard_error_of_a_member_is_shown_without_its_log():
                 expect(session, "SET x 1", "node3 +got it")
             screen = "".join(session.lines)
             assert "[node=" not in screen and "total order is violated" not in screen, screen
+
+
+def test_messages_that_are_held_when_the_user_leaves_are_no_loss():
+    with playing("parte1") as session:
+        expect(session, "hold", "Nothing is in transit")
+        expect(session, "SET x 1", "to node1 node2 node3")
+        session.send_signal(signal.SIGINT)
+        session.wait(LIMIT)
+        status, out, _ = lab("compare", session.folder)
+    assert status == 0 and "all 3 deliveries" in out, out
+
+
+def long_a_write_that_a_node_never_sends_breaks_delivery():
+    source = read(ROOT, "parte1-multicast/short.c")
+    source = source.replace("multicast_send(", "static int count; if (count++ == 0) multicast_send(")
+    with scratch_folder() as folder, playing("parte1", "--rule", write(folder, "mine.c", source)) as session:
+        expect(session, "SET x 1", "node3 +deliver")
+        expect(session, "SET x 2\nGET x", 'x = "1"')
+        time.sleep(11)  # part of the scenario: longer than the judge's wait
+        expect(session, "compare", 'node1 took SET x="2" and never sent it')
 
 
 if __name__ == "__main__":
