@@ -15,7 +15,7 @@
 
 #define EXIT_NOT_STARTED 2
 #define TURN_MS          20
-#define LINGER_MS        500 /* after the end of a script, the node's last answers may still come */
+#define LINGER_MS        500 /* the wait for the node's answer to the last line */
 
 struct node_prompt {
     const char *folder; /* the group's */
@@ -26,6 +26,7 @@ struct node_prompt {
     struct group_log group_log;
     struct log_view log_view;
     FILE *answers;
+    uint64_t typed_ms; /* the host's time at the last line for the node */
     uint64_t leave_ms; /* the host's time at which the prompt closes */
 };
 
@@ -41,7 +42,7 @@ static void on_end(struct prompt *prompt)
     struct node_prompt *session = container_of(prompt, struct node_prompt, prompt);
 
     prompt_hold(prompt, true);
-    session->leave_ms = session->host.time_ms + (prompt->source == PROMPT_TERMINAL ? 0 : LINGER_MS);
+    session->leave_ms = session->typed_ms + LINGER_MS;
 }
 
 static void on_refused(struct prompt *prompt, const struct error *error)
@@ -65,6 +66,7 @@ static int run_line(struct node_prompt *session, struct text line, struct error 
     if (group_check_member(session->folder, session->node, error) != 0) {
         return error->code;
     }
+    session->typed_ms = session->host.time_ms;
     return line_fifo_send(fifo_of(session, fifo), line, error);
 }
 

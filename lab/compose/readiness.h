@@ -38,8 +38,9 @@ enum member_state readiness_of(const struct readiness *readiness, size_t member)
 const char *readiness_find_dead(const struct readiness *readiness, const char *prefix);
 
 /* Returns the latest warning or error of the members in this state, as a line of the log. It is empty if they
- * have logged none since their start. */
-struct text readiness_last_warning(const struct readiness *readiness, enum member_state state);
+ * have logged none after `since_us`. */
+struct text readiness_last_warning(const struct readiness *readiness, enum member_state state,
+                                   int64_t since_us);
 
 /* True if the member has logged its start, and is down now. */
 bool readiness_has_exited(const struct readiness *readiness, size_t member);

@@ -324,6 +324,10 @@ static void the_short_form_has_one_name_for_a_command_a_ballot_and_a_term(void *
     assert_string_equal(short_form("elect", "\"epoch\":3,\"proposer_id\":2"), "elect   ballot=3.2");
     assert_string_equal(short_form("elect", "\"epoch\":130,\"term\":\"2/server2\""),
                         "elect   term=2/server2");
+    assert_string_equal(short_form("send",
+                                   "\"message_id\":\"d41dd8d1a9bcfef8\",\"service\":\"replicate_publish\","
+                                   "\"to\":\"server2\",\"clock\":508,\"bytes\":261"),
+                        "send    service=replicate_publish to=server2 clock=508");
 }
 
 static void only_a_terminal_shows_the_steps_of_a_write_by_default(void **state)
