@@ -44,7 +44,8 @@ bool race_lacks_coordinator(const struct readiness *group)
 
 void race_suggest_short_program(const struct part_plan *plan)
 {
-    const char *command = part_is_chat(plan) ? "play parte5" : STRING_OF("demo %s", plan->name);
+    const char *verb = plan->applies == MEMBER_NODE ? "demo" : "play"; /* no short demo after Parte 4 */
+    const char *command = STRING_OF("%s %s", verb, part_is_chat(plan) ? "parte5" : plan->name);
 
     printf(_("The full program ran. short.c: docker compose run --rm core %s --short\n"), command);
 }

@@ -306,7 +306,7 @@ def test_the_learners_of_paxos_agree_across_a_failover():
         folder.list_members()
         proposers = cluster.environment()["PROPOSERS"]
         screen = folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers)
-        assert screen.shows_lesson("paxos"), screen
+        assert screen.shows_lesson("paxos") and "core play paxos --short" in screen.text, screen
         assert len(folder.events("invoke")) >= 3  # the prompts log into the group, too
 
         stop_all(cluster.all())
