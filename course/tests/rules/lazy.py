@@ -1,4 +1,4 @@
-"""A sequencer inside the first node. The table of programs changes the condition under which it sends a write."""
+"""A sequencer inside the first node. The table of programs edits its condition for sending a write."""
 
 import ordem
 

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """One table of small programs with their true verdicts, for every command that accepts them.
 
-A single run may miss a fault, or end with ?. But no command may blame a program for a guarantee that it keeps,
-or pass the delivery of a program that drops writes. `lab try` must find the exact row of each rule.
+A single run may miss a fault, or end with ?. But no command may blame a program for a guarantee that it
+keeps, or pass the delivery of a program that drops writes. `lab try` must find the exact row of each rule.
 
 Some programs solve exercises, so they live in the course, which a copy for students omits.
 """
