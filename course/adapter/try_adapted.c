@@ -10,6 +10,7 @@
 #include "course/engine/command/answer.h"
 #include "course/engine/world/calm.h"
 #include "lab/base/subprocess.h"
+#include "lab/report/report_page.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_watch.h"
 #include "lab/seam/course.h"
@@ -178,6 +179,31 @@ static void print_commands(const struct rule_trial *trial, int guarantee)
     putchar('\n');
 }
 
+/* The search's harness remembers the rule's answers, so the watch needs a new one. */
+static void print_unsimulated(struct rule_trial *trial, int level, int guarantee)
+{
+    const struct trace *trace = &trial->evaluation.levels[level].counterexamples[guarantee].trace;
+    struct page page = page_on(stdout, false);
+    struct harness harness;
+    struct story story = {0};
+    struct buffer sentence = {0};
+
+    if (getenv(RULE_WATCH_VARIABLE) == NULL) {
+        return;
+    }
+    rule_watch_begin();
+    harness_open(&harness, &trial->exercise, &trial->solution, HOST_REPEATING);
+    story_tell(&harness, trace, guarantee, STORY_SHORT, &story);
+    story_free(&story);
+    harness_close(&harness);
+    if (rule_watch_end(&sentence)) {
+        putchar('\n');
+        page_print_wrapped(&page, buffer_text(&sentence), 0, 0);
+        putchar('\n');
+    }
+    buffer_free(&sentence);
+}
+
 static void print_text(struct rule_trial *trial)
 {
     struct evaluation *evaluation = &trial->evaluation;
@@ -194,17 +220,12 @@ static void print_text(struct rule_trial *trial)
     if (level >= 0) {
         struct story story = {0};
         int guarantee = evaluation_first_guarantee(evaluation, level);
-        struct buffer unsimulated = {0};
-        rule_watch_begin();
         describe_and_save(trial, level, guarantee, &story);
-        if (rule_watch_end(&unsimulated)) {
-            printf("%s\n\n", buffer_string(&unsimulated));
-        }
-        buffer_free(&unsimulated);
         if (evaluation_passes(evaluation)) {
             printf(_("\nThe next step is the challenge %s:\n"), trial->exercise.levels[level].key);
         }
         exercise_print_story(&story);
+        print_unsimulated(trial, level, guarantee);
         putchar('\n');
         print_commands(trial, guarantee);
         story_free(&story);

@@ -6,7 +6,6 @@ modules. `check` only compiles. The variables are those of rule_program.h, rule_
 
 from __future__ import annotations
 
-import _posixsubprocess
 import _thread
 import ast
 import builtins
@@ -22,6 +21,8 @@ from importlib.machinery import FrozenImporter, ModuleSpec, PathFinder, SourceFi
 from types import CodeType, FrameType, ModuleType
 from typing import Any, NoReturn
 
+import _posixsubprocess
+
 EVENT_SECONDS = 2  # of CPU time; an event takes less than a millisecond
 ALARM_SECONDS = int(os.environ.get("ORDEM_RULE_ALARM", 0))
 IS_SIMULATED = "ORDEM_RULE_SIMULATED" in os.environ
@@ -32,7 +33,7 @@ EXIT_RENEW = 75  # RULE_PROGRAM_RENEW
 # A token.py of the rule lives in this package, so that Python's modules still get their own token.py.
 PACKAGE = "_rule"
 
-INIT, TICK = b'{"event":"init"', b'{"event":"tick"'
+INIT, TICK = b'{"event":"init"', b'{"event":"tick","now_ms":'
 
 MODE, PATH, FOLDER = sys.argv[1:]
 NAME = os.path.basename(PATH)
@@ -385,7 +386,7 @@ class Events(io.FileIO):
 
     def follow(self, event: bytes, may_restart: bool) -> None:
         if event.startswith(TICK) and machine is not None:
-            machine.now_ms = json.loads(event)["now_ms"]
+            machine.now_ms = int(event[len(TICK) :].rstrip(b"}\n"))
         if not event.startswith(INIT):
             return
         is_own_loop = self.own_loop is not None or _thread.get_ident() != MAIN_THREAD

@@ -3,7 +3,7 @@
 
 import sys
 
-from ordem import ROOT, lab, scratch_folder
+from ordem import HAS_COURSE, ROOT, Skip, lab, scratch_folder
 from rule_files import (
     BATCHES,
     CHAIN,
@@ -22,10 +22,10 @@ from rule_files import (
 from tap import main
 
 
-def screen_of(files, *options):
+def screen_of(files, *options, task="parte2"):
     """Returns the status, and the output as one line."""
     with scratch_folder() as folder:
-        status, out, _ = lab("try", "parte2", "--rule", write_files(folder, files), *options, TRY_RUNS="3")
+        status, out, _ = lab("try", task, "--rule", write_files(folder, files), *options, TRY_RUNS="3")
     return status, " ".join(out.split())
 
 
@@ -101,6 +101,14 @@ def test_a_thread_or_a_real_clock_is_named_beside_a_violation():
         status, screen = screen_of({"a.py": f"{top}\n{UNORDERED}"}, "--expect", "total")
         assert status == 1 and ("use tick, or lab run" in screen) == (words is not None), screen
         assert words is None or words in screen, screen
+
+
+def long_an_exercise_names_a_real_clock_too():
+    if not HAS_COURSE:
+        raise Skip("the course is absent")
+    source = "import time; time.perf_counter()\n" + python_rule(BATCHES)
+    status, screen = screen_of({"a.py": source}, task="mutual-exclusion")
+    assert status == 1 and "a.py:1 reads the clock perf_counter" in screen, screen
 
 
 def long_java_names_a_thread_or_a_real_clock_too():
