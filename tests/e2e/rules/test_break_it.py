@@ -11,6 +11,7 @@ import os
 import re
 import sys
 
+from edits import apply_edits
 from ordem import ROOT
 from proposed_bugs import (
     CHAT_RULES,
@@ -139,6 +140,36 @@ def check_experiments(page, **settings):
 
 def long_each_mechanism_of_recovery_is_needed():
     check_experiments(RECOVERY, AMQP_URL=shared_broker().url)
+
+
+# Bugs that only real processes show: the file, the edit, the test that finds it, and that test's complaint.
+LEADER_BUGS = [
+    (
+        "parte4-leader/catch_up.c",
+        ("else if (order_install(", "else if (!node->starts_leading && order_install("),
+        "a_leader_with_an_empty_folder",
+        "no follower sent its state to the new leader",
+    ),
+    (
+        "common/replica/replica_links.c",
+        ("links->sends_under_lock = !listens;", ""),
+        "replaced_under_its_own_name",
+        "the replaced leader has acknowledged a write",
+    ),
+    (
+        "parte4-leader/catch_up.c",
+        ("if (leader_keeps_log(node, note))", "if (false)"),
+        "does_not_erase_the_log",
+        "the leader has lost its log",
+    ),
+]
+
+
+def long_the_tests_of_parte4_find_each_bug_in_a_change_of_leader():
+    for path, edit, test, complaint in LEADER_BUGS:
+        with broken_copy(path, apply_edits(source_of(path), [edit])) as folder:
+            status, output = type_in(folder, f"unset ORDEM_LONG ORDEM_TESTS; make test ONLY={test}")
+        assert status != 0 and complaint in output, output[-1500:]
 
 
 def long_each_mechanism_of_the_chat_is_needed():
