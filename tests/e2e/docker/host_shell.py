@@ -60,7 +60,7 @@ class Shell(Terminal):
         """Waits until the guide of `up` has spoken, and returns its commands for the full program."""
         self.shows(r"^guide-1 +\|   docker .* compare$")
         commands = re.findall(r"^guide-1 +\|   (docker .*)$", self.text(), re.M)
-        return [command for command in commands if "--rm short" not in command]
+        return [command for command in commands if "short" not in command]
 
     def race_screen(self):
         """Waits for the end of a demo. Returns its screen, without the lines that have scrolled away."""
