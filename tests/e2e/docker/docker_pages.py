@@ -349,9 +349,9 @@ def story():
         kinds = [
             "prompt",
             "rm compare",
-            "lab compare",
+            "core compare",
             "--again",
-            "lab report",
+            "core report",
             "--service-ports lab live",
         ]
         check("each kind of suggestion came up", all(kind in suggested for kind in kinds), suggested)
