@@ -139,7 +139,7 @@ def setting_of_the_grader(folder, expression):
 
 
 def test_the_grader_links_with_the_sources_that_it_lists():
-    """The list becomes stale when code moves. To be quick, this test links the built objects."""
+    """So do the two programs that it builds for a rule. To be quick, this test links the built objects."""
     with tempfile.TemporaryDirectory() as folder:
         sources = setting_of_the_grader(folder, "$(lab_sources) $(filter lab/%,$(page_sources))")
         objects = " ".join(f"obj/{os.path.splitext(source)[0]}.o" for source in sources)
@@ -148,10 +148,9 @@ def test_the_grader_links_with_the_sources_that_it_lists():
         start = write(folder, "main.c", "int main(void) { return 0; }")
         archives = f"libcourse.a {folder}/liblab.a libcore.a"
         libraries = " ".join(setting_of_the_grader(folder, "$(library_libs)"))
-        shell(
-            BUILD,
-            f"cc -o {folder}/grader {start} -Wl,--require-defined=grade_command {archives} {libraries} -lm",
-        )
+        grader = f"{start} -Wl,--require-defined=grade_command"
+        for main_part in grader, "libmodel.a", f"-I{ROOT} {ROOT}/course/adapter/exercise_main.c":
+            shell(BUILD, f"cc -o {folder}/program {main_part} {archives} {libraries} -lm")
 
 
 def long_a_teachers_copy_of_the_rule_is_not_handed_out():
