@@ -165,13 +165,13 @@ static bool read_run(struct side *side, const char *directory, struct run_option
 
 /* The race writes at two nodes, and in Parte 4 only at the leader. The run for the cost writes at each node.
  */
-static void read_violation(struct side *side, const struct judgement *judgement)
+static void read_violation(struct side *side, struct judgement *judgement)
 {
     enum guarantee broken = part_broken_promise(side->plan, judgement, GUARANTEE_COUNT);
 
     if (broken != GUARANTEE_COUNT && side_has_result(side) && side_broken_promise(side) == GUARANTEE_COUNT) {
         add_violation(side, STRING_OF(_("with one write at each node, %s"),
-                                      judgement->verdicts[broken].story.bytes));
+                                      buffer_string(&judgement->verdicts[broken].story)));
     }
 }
 
@@ -237,11 +237,11 @@ static bool read_experiment(struct side *side)
         return read_partition(side, &finished);
     }
     side->run.showed_own_rule = finished.showed_own_rule;
-    const struct verdict *delivery = &report->judgement.verdicts[GUARANTEE_DELIVERY];
+    struct verdict *delivery = &report->judgement.verdicts[GUARANTEE_DELIVERY];
     bool has_unsent_write = delivery->outcome == OUTCOME_VIOLATED && delivery->evidence_count > 0 &&
                             event_keeps_write(&report->history.events[delivery->evidence[0]]);
     if (has_unsent_write) {
-        add_violation(side, delivery->story.bytes);
+        add_violation(side, buffer_string(&delivery->story));
     }
     if (!finished.was_staged) {
         explain_timeout(side);

@@ -49,7 +49,8 @@ function colourSequence(run, followed) {
   const classes = { first: "kind1", second: "kind4", third: "kind2" }; /* of lab/diagram/diagram_style.c */
   for (const element of document.querySelectorAll(`#sequence${run.number} [data-write]`)) {
     const colour = followed.find(({ write }) => write === element.dataset.write)?.colour;
-    element.setAttribute("class", element.getAttribute("class").replace(/kind\d/, classes[colour] ?? "kind0"));
+    const kind = classes[colour] ?? "kind0";
+    element.setAttribute("class", element.getAttribute("class").replace(/kind\d/, kind));
   }
 }
 
