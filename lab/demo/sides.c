@@ -238,9 +238,7 @@ static bool read_experiment(struct side *side)
     }
     side->run.showed_own_rule = finished.showed_own_rule;
     struct verdict *delivery = &report->judgement.verdicts[GUARANTEE_DELIVERY];
-    bool has_unsent_write = delivery->outcome == OUTCOME_VIOLATED && delivery->evidence_count > 0 &&
-                            event_keeps_write(&report->history.events[delivery->evidence[0]]);
-    if (has_unsent_write) {
+    if (delivery->outcome == OUTCOME_VIOLATED && verdict_cites_unsent_write(delivery)) {
         add_violation(side, buffer_string(&delivery->story));
     }
     if (!finished.was_staged) {

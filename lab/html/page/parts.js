@@ -19,7 +19,7 @@ function runNote(run, text) {
   return make("p", { className: "lead" }, logText(run.name), ": ", text);
 }
 
-/* What each part's logs contain and lack for a section. A note about all runs appears once. */
+/* Returns a section's note on the logs of each run. If all runs have the same note, it appears once. */
 function partNotes(name, runs) {
   const [note, ...others] = new Set(runs.map((run) => partWord(name, run)));
   if (note !== undefined && others.length === 0) return [make("p", { className: "lead" }, note)];

@@ -68,12 +68,6 @@ static bool save_rules(struct search *search, unsigned finding)
     return copy != NULL && directory_copy(copy, "*", saved_run_path(search, finding, "/" STORY_RULES_FOLDER));
 }
 
-/* A scene cannot show this violation: its nodes keep running, so they may still send the write. */
-static bool is_unsent_write(const struct verdict *verdict)
-{
-    return verdict->evidence_count > 0 && event_keeps_write(&verdict->history->events[verdict->evidence[0]]);
-}
-
 void saved_run_write(struct search *search, unsigned finding)
 {
     const struct try_run *run = &search->shared->trial.run;
@@ -87,8 +81,9 @@ void saved_run_write(struct search *search, unsigned finding)
     }
     save_file(search, finding, "/steps", &text);
     save_logs(search, finding);
+    /* The nodes of a scene keep running, so it cannot show that a write is never sent. */
     bool may_have_scene = finding < FINDING_PROBLEM && run->faults <= TRY_LINKS &&
-                          !is_unsent_write(&search->judgement.verdicts[finding]);
+                          !verdict_cites_unsent_write(&search->judgement.verdicts[finding]);
     if (may_have_scene && log_story_add_scene(search->task, finding, search_last_log(search), &text) &&
         save_rules(search, finding)) {
         save_file(search, finding, "/run.scene", &text);
