@@ -82,17 +82,23 @@ def test_each_task_has_another_right_repair_and_two_mistakes():
         assert kinds.count("right") >= 1 and kinds.count("wrong") >= 2, (task, kinds)
 
 
-def holds(patch, level):
+def holds(patch, level, **environment):
     """Returns the lab's verdict on a level."""
     part, _ = task_of(patch)
     with scratch_folder() as folder:
         source = Path(folder, "short.c")
         source.write_text(patched(patch))
-        status, out, err = lab("try", part, "--rule", str(source), "--level", level, "--json")
+        status, out, err = lab("try", part, "--rule", str(source), "--level", level, "--json", **environment)
     assert status in (0, 1), (patch.name, out, err)
     outcome = json.loads(out)["guarantees"][level]["outcome"]
     assert outcome == ("holds", "violated")[status], (patch.name, out)
     return status == 0
+
+
+def is_refuted(patch):
+    """A short search makes the first runs of the usual one, and already finds most mistakes."""
+    _, level = task_of(patch)
+    return not holds(patch, level, TRY_RUNS="100") or not holds(patch, level)
 
 
 def long_each_model_holds_at_its_level_and_at_the_first():
@@ -109,12 +115,12 @@ def long_each_right_repair_in_other_habits_holds():
 
 
 def long_each_mistake_is_found():
-    missed = [patch.name for patch in OTHERS if ".wrong-" in patch.name and holds(patch, task_of(patch)[1])]
+    missed = [patch.name for patch in OTHERS if ".wrong-" in patch.name and not is_refuted(patch)]
     assert missed == [], missed
 
 
 def long_edited_copies_of_1_6_0_get_the_verdicts_in_their_names():
-    wrong = [patch.name for patch in RELEASED if holds(patch, task_of(patch)[1]) != (".right" in patch.name)]
+    wrong = [patch.name for patch in RELEASED if is_refuted(patch) == (".right" in patch.name)]
     assert wrong == [], wrong
 
 
