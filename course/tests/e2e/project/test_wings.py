@@ -14,6 +14,8 @@ from ordem import ROOT, scratch_folder
 from repository_copy import copied_repository, type_in
 from tap import main
 
+# With the compiler and the flags of test_handout.py, a build finds most of its objects in the cache.
+AS_A_HANDOUT = {"CC": f"{ROOT}/course/tests/tools/quick_cc", "CFLAGS": "-O1"}
 SKELETON = "exercises/mutual-exclusion/skeleton/mutex.py"
 COURSE_COMMANDS = (
     "try raft raft.py",
@@ -161,7 +163,7 @@ def long_the_copy_for_students_builds_and_passes_its_tests():
         copy_sources(teachers)
         succeeds(teachers, "git init && git add --all && make students")
         folder = shutil.move(f"{teachers}/build/students", f"{teachers}/ordem")
-        output = type_in(folder, "make demo")[1]  # on a busy machine, a cell may be "?"
+        output = type_in(folder, "make demo", **AS_A_HANDOUT)[1]  # on a busy machine, a cell may be "?"
         assert re.search(r"^total order( +[✓✗] \S+){5}\s*$", output, re.M), output
         check_the_refusals(folder)
         # The other tiers run the tests themselves. Here, one file in C and one in Python suffice.
