@@ -117,7 +117,9 @@ def long_rules_with_the_names_of_version_1_1_still_work():
         assert status == 0 and "warning" not in text, text
 
 
+# Tier: submission
 def long_the_acceptor_is_graded():
+    """The sandbox gets only the files that trial_rule.c lists. This test fails if one is missing."""
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/right.c", read(ROOT, ACCEPTOR))
