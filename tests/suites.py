@@ -5,6 +5,7 @@ can mark it:
 
     # Tier: edit                a test_… function also runs in `make test`
     # Tier: submission          a long_… function also runs in `.ci/run`
+    # Tier: submission only     the same, but other long tests include its work, so a release omits it
     # Alone: REASON             the test runs after the others, with no other test beside it
     # No sanitizer: REASON      the test runs only with the plain build
     # ThreadSanitizer: REASON   the test also runs under that sanitizer
@@ -31,7 +32,7 @@ class BadMark(Exception):
 class Test:
     name: str | None  # None stands for a whole script that has a main of its own
     is_long: bool
-    tier: str  # the first that runs it: "edit", "submission" or "release"
+    tier: str  # the first that runs it: "edit", "submission", "submission only" or "release"
     marks: str  # the comments above the test, and the rest of its file
 
     def has_mark(self, name: str) -> bool:
@@ -47,8 +48,8 @@ SUITES: dict[str, Callable[[Test], bool]] = {
     "edit": lambda test: test.tier == "edit",
     "quick": lambda test: not test.is_long,
     "plain": lambda test: not test.is_long and test.tier != "edit" and test.has_mark("No sanitizer"),
-    "sample": lambda test: test.is_long and test.tier == "submission",
-    "long": lambda test: test.is_long,
+    "sample": lambda test: test.is_long and test.tier != "release",
+    "long": lambda test: test.is_long and test.tier != "submission only",
 }
 
 
@@ -71,11 +72,12 @@ def python_tests(program: str, source: str) -> list[Test]:
     tests = []
     for comments, name in PYTHON_TEST.findall(source):
         is_long = name.startswith("long_")
-        usual, earlier = ("release", "submission") if is_long else ("submission", "edit")
+        usual = "release" if is_long else "submission"
+        earlier = ["submission", "submission only"] if is_long else ["edit"]
         mark = TIER.search(comments)
-        if mark and mark[1] != earlier:
-            raise BadMark(f"{program}: the only mark that {name} can have is `Tier: {earlier}`")
-        tests.append(Test(name, is_long, earlier if mark else usual, comments + rest))
+        if mark and mark[1] not in earlier:
+            raise BadMark(f"{program}: above {name}, `Tier:` must be {' or '.join(earlier)}")
+        tests.append(Test(name, is_long, mark[1] if mark else usual, comments + rest))
     return tests or [Test(None, False, "submission", source)]
 
 

@@ -305,7 +305,7 @@ def long_two_situations_in_a_row_while_no_client_writes():
 # ---- the sample, and the pages ----
 
 
-# Tier: submission
+# Tier: submission only
 def long_a_sample_of_the_table():
     sample = {
         long_a_firewall_drops_incoming_connections: "paxos 2|paxos-three 1|chat 2",

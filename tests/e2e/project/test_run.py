@@ -256,6 +256,7 @@ def test_the_marks_decide_in_which_suites_a_test_runs():
         "test_threaded": ["ThreadSanitizer: it has threads."],
         "long_usual": [],
         "long_sampled": ["Tier: submission"],
+        "long_excerpt": ["Tier: submission only"],
     }
     text = "".join(
         "".join(f"# {mark}\n" for mark in tests[name]) + f"def {name}(): fail()\n" for name in tests
@@ -270,7 +271,7 @@ def test_the_marks_decide_in_which_suites_a_test_runs():
     assert names("plain") == ["unsanitized"]
     assert names("quick", "build/sanitize-address-undefined") == ["usual", "first", "threaded"]
     assert names("quick", "build/sanitize-thread") == ["threaded"]
-    assert names("sample") == ["sampled"]
+    assert names("sample") == ["sampled", "excerpt"]
     assert names("long") == ["usual", "sampled"]
     assert names("plain", end="# No sanitizer: a whole file.\n") == ["usual", "unsanitized", "threaded"]
 

@@ -61,9 +61,9 @@ def test_a_right_solution_of_each_exercise_passes_the_level_of_its_first_mistake
         assert result["outcome"] == "holds", (exercise, result)
 
 
-# Tier: submission
+# Tier: submission only
 def long_the_first_mistake_against_each_guarantee_is_found():
-    """A checker that has lost one of its checks fails here."""
+    """A checker that has lost one of its checks fails here. test_ladders.py tries all mistakes."""
     for exercise in EXERCISES:
         tried = set()
         for mistake in mistakes(exercise):
