@@ -103,7 +103,8 @@ static bool has_waited(const struct history *history, int64_t since_us)
 {
     int64_t end_us = history->running ? history->watched_us : INT64_MAX;
 
-    for (const struct life *life = history->lives; life < history->lives + history->life_count; life++) {
+    for (size_t i = 0; i < history->life_count; i++) {
+        const struct life *life = &history->lives[i];
         if (history->processes[life->process].role == ROLE_REPLICA && (life->left || !history->running)) {
             end_us = MIN(end_us, life->leaving_us);
         }

@@ -97,7 +97,8 @@ static struct publications find_publications(const struct part_plan *plan, const
     const struct event *previous = NULL;
     bool has_two_writes = false;
 
-    for (const struct event *line = history->events; line < history->events + history->event_count; line++) {
+    for (size_t i = 0; i < history->event_count; i++) {
+        const struct event *line = &history->events[i];
         if (!is_publication(plan, history, line) || !has_key(history, line->command, key)) {
             continue;
         }
