@@ -168,9 +168,17 @@ class Chat:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def print_last_events(self):
+        """The logs are deleted with the chat, so a failed test keeps their ends in its output."""
+        for server in self.servers.values():
+            for event in [each for each in server.events() if each["level"] != "debug"][-20:]:
+                print(f"# {json.dumps(event)}")
+
+    def __exit__(self, failure=None, *_):
         for process in (*self.servers.values(), self.reference, self.proxy, self.broker):
             process.kill()
+        if failure:
+            self.print_last_events()
         for holder in self.held:
             holder.close()
         for holders in self.fixed.values():
