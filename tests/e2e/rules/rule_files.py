@@ -3,7 +3,8 @@
 import json
 from pathlib import Path
 
-from ordem import ROOT, lab, scratch_folder
+from clone import try_in_clone
+from ordem import ROOT, scratch_folder
 
 CHAIN = Path(ROOT, "examples/languages/chain.py").read_text()
 LIBRARY = Path(ROOT, "examples/languages/ordem.py").read_text()
@@ -21,7 +22,7 @@ def write_files(folder, files):
 def try_files(files, expected="delivery", part="parte2", runs=20, **settings):
     with scratch_folder() as folder:
         options = "--rule", write_files(folder, files), "--expect", expected, "--json"
-        status, out, _ = lab("try", part, *options, TRY_RUNS=str(runs), **settings)
+        status, out, _ = try_in_clone(part, *options, TRY_RUNS=str(runs), **settings)
     return status, json.loads(out)
 
 

@@ -3,6 +3,7 @@
 
 import sys
 
+from clone import try_in_clone
 from ordem import HAS_COURSE, ROOT, Skip, lab, scratch_folder
 from rule_files import (
     BATCHES,
@@ -25,7 +26,7 @@ from tap import main
 def screen_of(files, *options, task="parte2"):
     """Returns the status, and the output as one line."""
     with scratch_folder() as folder:
-        status, out, _ = lab("try", task, "--rule", write_files(folder, files), *options, TRY_RUNS="3")
+        status, out, _ = try_in_clone(task, "--rule", write_files(folder, files), *options, TRY_RUNS="3")
     return status, " ".join(out.split())
 
 
@@ -74,7 +75,7 @@ def test_an_installed_module_wins_over_a_folder_but_not_over_a_file():
 def test_a_start_script_of_version_1_10_runs():
     folder = f"{ROOT}/examples/languages/"
     command = f"ORDEM_RULE_ALARM=4 python3 -B {ROOT}/lab/sim/harness/rule_main.py {folder}chain.py {folder}"
-    status, out, err = lab("try", "parte2", "--program", command, "--expect", "total", TRY_RUNS="1")
+    status, out, err = try_in_clone("parte2", "--program", command, "--expect", "total", TRY_RUNS="1")
     assert status == 0, out + err
 
 

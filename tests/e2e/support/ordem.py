@@ -92,10 +92,10 @@ def early_exit(name, process, screen):
     return kind(f"{name} ended with {process.returncode}: {screen}")
 
 
-def lab(*arguments, input=None, cwd=None, **environment):
+def lab(*arguments, input=None, cwd=None, path=None, **environment):
     """Runs lab; returns its exit status, standard output and standard error."""
     done = subprocess.run(
-        [program("lab"), *arguments],
+        [path or program("lab"), *arguments],
         input=input,
         cwd=cwd,
         capture_output=True,

@@ -8,6 +8,7 @@ import json
 import sys
 from pathlib import Path
 
+from clone import try_in_clone
 from ordem import ROOT, lab, scratch_folder
 from rabbitmq import shared_broker
 from tap import main
@@ -51,9 +52,10 @@ def test_one_lost_packet_spares_the_relayed_copies():
 
 
 def try_rule(path, *options):
-    return lab("try", "parte2", "--rule", str(path), *options, TRY_RUNS="200")[:2]
+    return try_in_clone("parte2", "--rule", str(path), *options, TRY_RUNS="200")[:2]
 
 
+# No sanitizer: the simulation is a plain build
 def test_the_search_has_two_keys_and_explains_the_expected_guarantee():
     status, out = try_rule(RULES / "last_writer_wins.py", "--expect", "total")
     assert status == 1 and "✗ total order: " in out and "SET y=" in out, out
@@ -61,6 +63,7 @@ def test_the_search_has_two_keys_and_explains_the_expected_guarantee():
     assert status == 0 and "All expected guarantees held" in out, out
 
 
+# No sanitizer: the simulation is a plain build
 def test_the_story_shows_a_message_that_the_broker_repeats():
     with scratch_folder() as folder:
         rule = Path(folder, "textbook.py")

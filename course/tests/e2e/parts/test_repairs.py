@@ -12,6 +12,7 @@ import sys
 from pathlib import Path
 
 from browser import visit
+from clone import file_clone, try_in_clone
 from diagrams import check_diagrams
 from ordem import ROOT, Skip, lab, scratch_folder, wait_until
 from rabbitmq import shared_broker
@@ -88,7 +89,9 @@ def holds(patch, level, **environment):
     with scratch_folder() as folder:
         source = Path(folder, "short.c")
         source.write_text(patched(patch))
-        status, out, err = lab("try", part, "--rule", str(source), "--level", level, "--json", **environment)
+        status, out, err = try_in_clone(
+            part, "--rule", str(source), "--level", level, "--json", **environment
+        )
     assert status in (0, 1), (patch.name, out, err)
     outcome = json.loads(out)["guarantees"][level]["outcome"]
     assert outcome == ("holds", "violated")[status], (patch.name, out)
@@ -133,8 +136,8 @@ def long_the_pictures_of_two_usual_mistakes_fit_a_projector_with_all_their_field
             source = Path(folder, "short.c")
             source.write_text(patched(patch))
             options = ["--rule", str(source), "--level", "restart", "--json"]
-            _, out, _ = lab("try", task_of(patch)[0], *options, LC_ALL="pt_BR.UTF-8")
-        picture = Path(ROOT, json.loads(out)["guarantees"]["restart"]["picture"])
+            _, out, _ = try_in_clone(task_of(patch)[0], *options, LC_ALL="pt_BR.UTF-8")
+        picture = Path(file_clone(), json.loads(out)["guarantees"]["restart"]["picture"])
         browser = visit(picture.as_uri(), 1280, 720)
         browser.picture(name, whole=False)
         bottom, shortened = browser.run(script)
