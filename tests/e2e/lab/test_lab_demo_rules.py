@@ -87,6 +87,7 @@ def test_an_unknown_receiver_is_an_error():
     assert status == 2 and 'sends to "0", which is not a member' in err, err
 
 
+# Alone: the flood fills all cores, and other tests would time out.
 def test_a_flood_of_messages_ends_the_run():
     status, _, err = run("parte1", "a.py", CHAIN.replace(", to=self.later[0]", ""), "--ops", "3")
     assert status == 2 and "does not become quiet" in err, err
