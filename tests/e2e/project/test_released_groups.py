@@ -175,11 +175,8 @@ def long_old_and_new_members_of_paxos_work_together(commit):
 
 
 def output_of(chat, *lines):
-    """Types the lines into the chat's client, and returns its output.
-
-    A client gives up after a fixed number of timeouts. On a busy machine, a takeover can take longer."""
-    script = "\n".join(lines) + "\n"
-    return run_client(script, **chat.addresses(), REQUEST_TIMEOUT_MS="4000").stdout.splitlines()
+    """Types the lines into the chat's client, and returns its output."""
+    return run_client("\n".join(lines) + "\n", **chat.addresses()).stdout.splitlines()
 
 
 def talk(commit, chat, history, what, login):
@@ -241,7 +238,6 @@ def long_the_procedure_for_upgrading_a_chat_keeps_every_post(commit):
             for number in numbers:
                 chat.start_server(number)
             wait_until(chat.strongest_leads, "the first server leads, and all follow it")
-            chat.same_data()  # in 1.0.0, a server answers reads while it is still behind
 
         output_of(chat, "login ana", "create sala")
         for old in True, False:
@@ -249,6 +245,8 @@ def long_the_procedure_for_upgrading_a_chat_keeps_every_post(commit):
                 chat.servers[3].kill()
                 post(f"without server3, {old}")
                 start_servers([3])
+                if old and commit == OLDEST:  # such a server may answer reads while it is still behind
+                    chat.same_data()
                 post(f"the last one, {old}")
                 assert posts_in(chat.same_data()) == history
 
