@@ -88,7 +88,6 @@ def test_an_unknown_receiver_is_an_error():
 
 
 # Alone: the flood fills all cores, and other tests would time out.
-# Known miss: on a busy machine, under AddressSanitizer, the lab may not end this run within the time limit.
 def test_a_flood_of_messages_ends_the_run():
     status, _, err = run("parte1", "a.py", CHAIN.replace(", to=self.later[0]", ""), "--ops", "3")
     assert status == 2 and "does not become quiet" in err, err

@@ -44,6 +44,32 @@ static void only_a_won_election_makes_a_leader(void **state)
     assert_int_equal(state_after("{\"event\":\"elect\",\"epoch\":4,\"state\":\"follows\"}\n").leads_in, 0);
 }
 
+#define FLOOD_DELIVERIES 10000
+
+static void reading_ends_at_a_flood(void **state)
+{
+    static const struct run_options options = {.is_short = true};
+    static struct run_host host;
+    struct group group = {.host = &host, .options = &options, .count = 2};
+    struct member flooder = {.group = &group, .log_path = "/tmp/ordem-state-XXXXXX"};
+    struct member *members = test_calloc(group.count, sizeof *members);
+    FILE *log = fdopen(mkstemp(flooder.log_path), "w");
+
+    (void)state;
+    for (int i = 0; i < FLOOD_DELIVERIES; i++) {
+        fputs("{\"event\":\"deliver\",\"message_uuid\":\"a\"}\n", log);
+    }
+    fclose(log);
+    members[0] = members[1] = flooder;
+    group.members = members;
+    group_read_logs(&group);
+    unlink(flooder.log_path);
+    assert_non_null(strstr(host.error.words, "does not become quiet"));
+    assert_true(members[0].deliveries < FLOOD_DELIVERIES);
+    assert_int_equal(members[1].deliveries, 0);
+    test_free(members);
+}
+
 UNIT_MAIN(cmocka_unit_test(a_snapshot_counts_wherever_its_number_stands),
           cmocka_unit_test(a_field_of_a_stored_value_is_no_field_of_the_line),
-          cmocka_unit_test(only_a_won_election_makes_a_leader))
+          cmocka_unit_test(only_a_won_election_makes_a_leader), cmocka_unit_test(reading_ends_at_a_flood))
