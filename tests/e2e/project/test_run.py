@@ -5,6 +5,7 @@ import fnmatch
 import os
 import re
 import runpy
+import signal
 import subprocess
 import sys
 import tempfile
@@ -322,12 +323,13 @@ def test_it():
     subprocess.run(["sh", "-c", "setsid sleep 1000 & touch $MADE/ready-$$; wait"])
 """
 
-    with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as folder:
-        process = start(folder, {f"program{i}": started for i in range(20)})
-        wait_until(lambda: any(name.startswith("ready") for name in os.listdir(folder)), "the first program")
-        process.terminate()
-        process.communicate(timeout=LIMIT)  # ends when no process holds its output any more
-        assert process.returncode == 130 and alive(f"MADE={folder}") == []
+    for number in signal.SIGTERM, signal.SIGHUP:
+        with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as folder:
+            process = start(folder, {f"program{i}": started for i in range(20)})
+            wait_until(lambda: any(Path(folder).glob("ready-*")), "the first program")
+            process.send_signal(number)
+            process.communicate(timeout=LIMIT)  # ends when no process holds its output any more
+            assert process.returncode == 130 and alive(f"MADE={folder}") == []
 
 
 def test_the_results_of_any_program_that_prints_tap_are_counted():

@@ -31,6 +31,9 @@ class Process:
             "REFERENCE_PORT": "0",
         }
 
+        # Linux can divide the processors among sessions first (autogroup, in sched(7)), and each node of a
+        # lab has its own. In the one session of all tests, a server would starve and miss its heartbeats.
+        # A bot stays there, so that it cannot starve the test that must stop it.
         self.process = subprocess.Popen(
             [*under, program("parte5"), role],
             stdin=subprocess.DEVNULL,
@@ -38,6 +41,7 @@ class Process:
             stderr=subprocess.PIPE,
             text=True,
             env=environment_without("NODE_ID", "LOG_", "NET_") | defaults | settings,
+            start_new_session=role != "bot",
         )
         self.screen = []
         self.reader = threading.Thread(target=lambda: self.screen.extend(self.process.stderr), daemon=True)
