@@ -26,7 +26,7 @@ jobs:
           && '["lint-changed", "test", "plain", "sample", "address"]'
           || '["lint", "test", "plain", "long", "address", "thread", "sim", "fuzz"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180 # for the step `long` on two slow cores
     container:
       # The sources are formatted with Debian 12's clang-format and black.
       image: debian:12
