@@ -31,7 +31,18 @@ static int find_load_address(struct dl_phdr_info *program, size_t size, void *ad
     return 1;
 }
 
-/* Starts addr2line for these addresses of the stack, and returns its output, or NULL. It cannot use
+/* A frame holds a return address, which may belong to the line after the call. Only the frame after a
+ * signal's return holds the interrupted instruction. A handler can raise a second signal, so the stack can
+ * have several such frames. */
+static uintptr_t instruction_of(void *const *frames, int i)
+{
+    const void *signal_return = frames[HANDLER_FRAMES - 1];
+    bool was_interrupted = frames[i - 1] == signal_return;
+
+    return (uintptr_t)frames[i] - (was_interrupted ? 0 : 1);
+}
+
+/* Starts addr2line for the frames after the handler's, and returns its output, or NULL. It cannot use
  * subprocess.h, because that allocates on the simulated heap, which the rule may have filled or damaged. */
 static FILE *start_addr2line(void *const *frames, int count, pid_t *child)
 {
@@ -42,13 +53,12 @@ static FILE *start_addr2line(void *const *frames, int count, pid_t *child)
     int ends[2];
 
     dl_iterate_phdr(find_load_address, &base);
-    for (int i = 0; i < count; i++) {
-        /* All frames but the first are return addresses, which may belong to the line after the call. */
-        uintptr_t address = (uintptr_t)frames[i] - base - (i > 0 ? 1 : 0);
+    for (int i = 0; i < count - HANDLER_FRAMES; i++) {
+        uintptr_t address = instruction_of(frames, HANDLER_FRAMES + i) - base;
         snprintf(addresses[i], sizeof addresses[i], "%llx", (unsigned long long)address);
         arguments[ADDR2LINE_WORDS + i] = addresses[i];
     }
-    if (count <= 0 || pipe2(ends, O_CLOEXEC) != 0) {
+    if (count <= HANDLER_FRAMES || pipe2(ends, O_CLOEXEC) != 0) {
         return NULL;
     }
     posix_spawn_file_actions_init(&streams);
@@ -102,7 +112,7 @@ static void on_crash(int number)
     void *frames[FRAMES_MAX];
     int count = crash_report_frames > 0 ? backtrace(frames, FRAMES_MAX) : 0;
     pid_t child;
-    FILE *lines = start_addr2line(frames + HANDLER_FRAMES, count - HANDLER_FRAMES, &child);
+    FILE *lines = start_addr2line(frames, count, &child);
 
     if (lines != NULL) {
         print_frames(lines);
@@ -116,13 +126,16 @@ __attribute__((constructor)) static void catch_crashes(void)
 {
     static const int signals[] = {SIGSEGV, SIGBUS,    SIGFPE,  SIGILL, SIGTRAP,
                                   SIGABRT, SIGVTALRM, SIGPROF, SIGALRM};
-    const struct sigaction action = {.sa_handler = on_crash, .sa_flags = SA_ONSTACK | SA_RESETHAND};
+    struct sigaction action = {.sa_handler = on_crash, .sa_flags = SA_ONSTACK | SA_RESETHAND};
     void *frame;
 
     backtrace(&frame, 1); /* loads the unwinder while the heap is intact */
     /* In a simulation, memory from malloc lasts for one run only. */
     void *stack = mmap(NULL, SIGNAL_STACK, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = SIGNAL_STACK}, NULL);
+    /* The alarm of a short program that is asked to stop would end it before the report is printed. */
+    sigemptyset(&action.sa_mask);
+    sigaddset(&action.sa_mask, SIGALRM);
     for (size_t i = 0; i < COUNT_OF(signals); i++) {
         sigaction(signals[i], &action, NULL);
     }

@@ -125,6 +125,25 @@ def test_a_faulty_file_gets_its_line():
             assert status == 2 and words in err and out == "", (statement, out + err)
 
 
+def expect_hang_at_last(*lines):
+    """On a busy machine, the lab stops a node before its loop has used up its CPU time. The node then sets
+    an alarm, as these lines do."""
+    with_alarm = ('multicast.h"', 'multicast.h"\n#include <unistd.h>')
+    with scratch_folder() as folder:
+        rule = edited_copy(folder, "parte1", with_alarm, ("    node_deliver(command);", "\n".join(lines)))
+        line = Path(rule).read_text().splitlines().index(lines[-1]) + 1
+        status, out, err = short("run", folder, "parte1", "--rule", rule, "--nodes", "1", "--ops", "1")
+        assert status == 2 and f"hangs in a loop or a call: mine.c:{line}: receive()" in err, out + err
+
+
+def test_a_loop_that_the_alarm_ends_gets_its_line():
+    expect_hang_at_last("alarm(1);", "for (;;) {}")
+
+
+def test_the_alarm_does_not_interrupt_the_report_of_a_loop():
+    expect_hang_at_last("ualarm(1000, 0); raise(SIGPROF);")
+
+
 def test_what_a_short_program_cannot_do_is_refused_by_name():
     for arguments, words in (
         ("run parte3 --wait", "--wait does not work"),
