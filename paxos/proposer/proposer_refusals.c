@@ -3,6 +3,7 @@
 #include "paxos/proposer/proposer_process.h"
 
 #include "common/base/words.h"
+#include "common/config.h"
 #include "paxos/wire/message_json.h"
 
 #include <inttypes.h>
@@ -238,19 +239,54 @@ void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
 
 /* ---- refusals ---- */
 
-/* Appends the leader's "host:port" for a client that has reached this proposer at `asked`. A leader at
- * localhost runs on this machine, which a client on another one knows only by the host that it has asked. */
-static void add_leader_address(struct buffer *out, const struct target *leader, struct text asked)
+int refusal_read_ports(struct proposer_process *proposer, struct error *error)
 {
-    char authority[sizeof leader->authority];
-    struct target own;
+    const char *list = config_text("PUBLISHED_PORTS", NULL);
+    uint32_t count = proposer->process.peers.of[ROLE_PROPOSER].count;
 
-    text_copy(authority, sizeof authority, asked);
-    if (target_is_local(leader) && target_read(&own, authority, NULL) == 0 && !target_is_local(&own)) {
-        int host_length = (int)(strrchr(own.authority, ':') - own.authority);
-        buffer_add_format(out, "%.*s:%u", host_length, own.authority, (unsigned)leader->port);
+    for (uint32_t i = 1; list != NULL && i <= count; i++) {
+        size_t length = strcspn(list, ",");
+        char separator = i < count ? ',' : '\0';
+        int64_t port;
+        if (list[length] != separator ||
+            !text_to_int(text_trim((struct text){list, length}), 1, UINT16_MAX, &port)) {
+            return error_set(error, ERROR_CONFIG,
+                             "PUBLISHED_PORTS must list one port for each address in PROPOSERS, such as "
+                             "8001,8002,8003");
+        }
+        proposer->published_ports[i] = (uint16_t)port;
+        list += length + 1;
+    }
+    return 0;
+}
+
+/* Appends the host of `asked`, with another port. */
+static void add_port_at(struct buffer *out, const struct target *asked, uint16_t port)
+{
+    int host_length = (int)(strrchr(asked->authority, ':') - asked->authority);
+
+    buffer_add_format(out, "%.*s:%u", host_length, asked->authority, (unsigned)port);
+}
+
+/* Appends the leader's "host:port" for a client that has reached this proposer at `host`. Two kinds of client
+ * cannot use the address in PROPOSERS, and keep the host that they have asked: one outside the containers'
+ * network, which came through a published port, and one on another machine, if the leader is at localhost. */
+static void add_leader_address(struct buffer *out, struct proposer_process *proposer,
+                               const struct peer *leader, struct text host)
+{
+    const struct target *listed = &leader->client.target;
+    char authority[sizeof listed->authority];
+    struct target asked;
+
+    text_copy(authority, sizeof authority, host);
+    bool is_unlisted =
+        target_read(&asked, authority, NULL) == 0 && !target_is_same(&asked, proposer->address.target);
+    if (is_unlisted && asked.port == proposer->published_ports[proposer->process.id]) {
+        add_port_at(out, &asked, proposer->published_ports[leader->number]);
+    } else if (is_unlisted && target_is_local(listed) && !target_is_local(&asked)) {
+        add_port_at(out, &asked, listed->port);
     } else {
-        buffer_add_string(out, leader->authority);
+        buffer_add_string(out, listed->authority);
     }
 }
 
@@ -258,12 +294,14 @@ static void redirect(struct proposer_process *proposer, struct process_request *
 {
     const struct peer *peer = &proposer->process.peers.of[ROLE_PROPOSER].items[leader];
     struct buffer *location = process_format(&proposer->process, "http://");
+    char sentence[PEER_NAME_MAX + 32];
 
-    add_leader_address(location, &peer->client.target, request->host);
+    add_leader_address(location, proposer, peer, request->host);
     buffer_add_string(location, request->query.length > 0 ? "/propose?" : "/propose");
     buffer_add_text(location, request->query);
     http_add_header(request->exchange, "Location", buffer_text(location));
-    http_fail(request->exchange, HTTP_TEMPORARY_REDIRECT, "another proposer leads: see Location");
+    snprintf(sentence, sizeof sentence, "%s leads: see Location", peer->name);
+    http_fail(request->exchange, HTTP_TEMPORARY_REDIRECT, sentence);
     proposer->stats.redirected++;
 }
 

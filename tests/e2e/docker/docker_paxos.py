@@ -139,6 +139,16 @@ def pages_share_one_store():
     )
 
 
+def each_published_port_takes_a_write():
+    def writes(port):
+        command = {"clientId": "curl", "timestamp": port, "operation": "SET", "resource": "x", "data": "1"}
+        url = f"http://localhost:{port}/propose?wait=decided"
+        return run("curl", "-fsSL", "-d", json.dumps(command), url)[0] == 0
+
+    for number in range(1, 6):
+        check(f"curl -L writes at proposer-{number}", eventually(lambda: writes(PORTS[f"proposer-{number}"])))
+
+
 def speaks_at_a_terminal():
     command = ["client-1", "paxos", "client"]
     with Terminal("> ", "exec", "-it", *command) as person:
@@ -272,6 +282,7 @@ def story(_):
         output[-4000:],
     )
 
+    each_published_port_takes_a_write()
     loses_nothing()
     # The load has no client log, so verdicts that need one may stay open.
     status, output = PAXOS.judge()

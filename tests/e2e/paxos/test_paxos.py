@@ -97,7 +97,7 @@ def test_a_follower_sends_clients_to_the_leader():
             status, reply, headers = other.post("/propose?wait=decided", cluster.command(**SET))
             return (
                 status == 307
-                and "error" in reply
+                and reply["error"].startswith(f"proposer-{leader.number} leads")
                 and other.get("/leader-status")[0] == 404
                 and headers["Location"] == f"http://{leader.address}/propose?wait=decided"
                 and leader.get("/leader-status")[1].get("proposerId") == leader.number
@@ -114,6 +114,22 @@ def test_a_follower_sends_clients_to_the_leader():
 
         for host in ("192.168.0.10", "[fd00::10]", "ana.local"):  # as a client on another machine asks
             wait_until(lambda: keeps_the_host(host), f"a redirection to {host}")
+
+
+def test_a_client_at_a_published_port_is_sent_to_the_leaders_published_port():
+    with Cluster(PUBLISHED_PORTS="801,802, 803") as cluster:
+        cluster.start()
+
+        def is_sent(asked, wanted):  # retried, because the leader may change
+            leader, other = cluster.leader(), follower(cluster)
+            _, _, headers = request(
+                other.address, "POST", "/propose", cluster.command(**SET), Host=asked.format(other)
+            )
+            return headers.get("Location") == f"http://{wanted.format(leader)}/propose"
+
+        for address in ("localhost:80{.number}", "[fd00::10]:80{.number}", "{.address}"):
+            wait_until(lambda: is_sent(address, address), f"a redirection to {address}")
+        wait_until(lambda: is_sent("localhost:1", "{.address}"), "a redirection to the listed address")
 
 
 def test_a_different_command_with_a_used_timestamp_gets_a_warning():
