@@ -79,6 +79,7 @@ def test_utf16_keeps_each_surrogate_pair_and_survives_half_of_one():
 def test_only_a_silent_member_is_left_out_of_a_saved_compose_log():
     """Compose 2.26 begins each line with ESC[2K, also in a file."""
     tools = [b"guide-1  | Starting", b"parte3_relay_1  | port 5672", b"kv3_rabbitmq  | RabbitMQ: ready"]
+    tools += [b'guide-1  |   x is {"event":"log', b'guide-1  |   x is {"ts":"2026"}']  # users' values
     with scratch_folder() as folder:
         good_logs(folder)
         screens = {n: Path(f"{folder}/node{n}.screen.txt").read_bytes().splitlines() for n in (1, 2, 3)}
