@@ -2,6 +2,7 @@
 
 services:
   guide:
+    environment: {ACCOUNTS: "${ACCOUNTS:-passwords}"}
     command: >-
       guide parte5-ha broker proxy server1 server2 server3
       --compose "docker compose -f docker-compose.ha.yml"

@@ -3,35 +3,32 @@
 #include "common/base/words.h"
 #include "common/log/group_folder.h"
 #include "common/system/clock.h"
+#include "lab/compose/guide_steps.h"
 #include "lab/compose/manifest.h"
-#include "lab/compose/readiness.h"
-#include "lab/report/report_page.h"
+#include "lab/compose/replica_values.h"
 #include "lab/run/run_host.h"
 
 #include <getopt.h>
 
 #define EXIT_NOT_STARTED 2
 
-#define COLUMNS     61 /* of 80, behind Compose's longest prefix, "cluster-store-1  | " */
 #define TURN_MS     100
-#define QUIET_US    1000000 /* the members' last lines of the start must come before the guide's */
+#define TURN_LINES  5000    /* so that a busy group does not delay the guide's answer to a signal */
+#define QUIET_US    1000000 /* the members' lines must come before the guide's */
 #define SETTLE_MS   8000    /* the longest wait for that silence */
 #define PATIENCE_MS 60000   /* RabbitMQ needs 10 to 20 seconds to start, and minutes on a busy machine */
 
-#define RUN_DEMO    "run --rm demo"
-#define RUN_PROMPT  "run --rm prompt"
-#define RUN_SHORT   "run --rm short"
-#define RUN_COMPARE "run --rm compare"
-
 struct guide {
     const struct part_plan *plan;
-    const char *prompt;  /* the command that opens a prompt, if it is not the service `prompt` */
-    const char *compose; /* "docker compose", with the options that select the Compose project */
     struct arguments members;
+    struct guide_steps steps;
 
     const char *folder;
     struct group_log log;
+    bool is_behind; /* the log has lines that the guide has not read yet */
     struct readiness readiness;
+    struct replica_values values;
+    const char *leader;   /* the one that the guide has named last */
     struct buffer exited; /* the names of the members that have exited before the group was ready */
     struct run_host host;
 };
@@ -41,12 +38,20 @@ struct guide {
 /* Runs the loop for a moment, and reads the new lines. Returns false after a signal. */
 static bool turn(struct guide *guide)
 {
-    bool goes_on = run_host_turn(&guide->host, TURN_MS);
+    bool goes_on = run_host_turn(&guide->host, guide->is_behind ? 0 : TURN_MS);
+    size_t lines = 0;
 
-    while (group_log_next(&guide->log)) {
+    for (; lines < TURN_LINES && group_log_next(&guide->log); lines++) {
         readiness_add(&guide->readiness, &guide->log);
+        replica_values_add(&guide->values, &guide->log.record);
     }
+    guide->is_behind = lines == TURN_LINES;
     return goes_on;
+}
+
+static bool is_quiet_since(const struct guide *guide, int64_t time_us)
+{
+    return !guide->is_behind && clock_wall_us() >= time_us + QUIET_US;
 }
 
 static bool is_group_ready(const struct guide *guide)
@@ -64,9 +69,8 @@ static bool has_settled(const struct guide *guide)
 {
     const struct readiness *group = &guide->readiness;
     bool corrects_clocks = part_is_chat(guide->plan) && !guide->plan->shares;
-    bool is_quiet = clock_wall_us() >= group->printed_us + QUIET_US;
 
-    return is_quiet && (group->has_set_clocks || !corrects_clocks);
+    return is_quiet_since(guide, group->printed_us) && (group->has_set_clocks || !corrects_clocks);
 }
 
 static bool has_caught_up(const struct guide *guide)
@@ -87,22 +91,7 @@ static bool await(struct guide *guide, bool (*condition)(const struct guide *), 
     return true;
 }
 
-/* ---- the screen ---- */
-
-static void print_sentence(const char *sentence)
-{
-    const struct page page = {.out = stdout, .width = COLUMNS};
-
-    page_print_wrapped(&page, text_of(sentence), 0, 0);
-    putchar('\n');
-    fflush(stdout);
-}
-
-static void suggest(const char *purpose, const char *command)
-{
-    printf("\n%s\n  %s\n", purpose, command);
-    fflush(stdout);
-}
+/* ---- until the group is ready ---- */
 
 /* Prints nothing if the same members were named last time. */
 static void print_exited_members(struct guide *guide)
@@ -115,8 +104,9 @@ static void print_exited_members(struct guide *guide)
         }
     }
     if (names.length > 0 && !text_equal(buffer_text(&names), buffer_text(&guide->exited))) {
-        print_sentence(STRING_OF(_("Exited: %s."), buffer_string(&names)));
-        suggest(_("Fix the cause, press Ctrl-C, and start again:"), STRING_OF("%s up", guide->compose));
+        guide_print_sentence(STRING_OF(_("Exited: %s."), buffer_string(&names)));
+        guide_suggest(_("Fix the cause, press Ctrl-C, and start again:"),
+                      STRING_OF("%s up", guide->steps.compose));
     }
     buffer_free(&guide->exited);
     guide->exited = names;
@@ -131,56 +121,16 @@ static void print_unready_members(const struct guide *guide)
     readiness_list(&guide->readiness, MEMBER_IS_DOWN, &down);
     readiness_list(&guide->readiness, MEMBER_IS_STARTING, &starting);
     if (starting.length > 0) {
-        print_sentence(STRING_OF(_("Still waiting for %s."), buffer_string(&starting)));
+        guide_print_sentence(STRING_OF(_("Still waiting for %s."), buffer_string(&starting)));
     }
     if (down.length > 0) {
-        print_sentence(STRING_OF(_("Not running: %s."), buffer_string(&down)));
-        suggest(_("See which containers have exited:"), STRING_OF("%s ps -a", guide->compose));
+        guide_print_sentence(STRING_OF(_("Not running: %s."), buffer_string(&down)));
+        guide_suggest(_("See which containers have exited:"), STRING_OF("%s ps -a", guide->steps.compose));
     } else if (starting.length == 0) {
-        print_sentence(_("Still waiting for the election of a leader."));
+        guide_print_sentence(_("Still waiting for the election of a leader."));
     }
     buffer_free(&down);
     buffer_free(&starting);
-}
-
-/* A person types too slowly to race on a good network. */
-static void propose_disagreement(void)
-{
-    putchar('\n');
-    print_sentence(_("To race by hand, start with LAG_MS=3000. Type SET x 1 in prompt node1 and, within 3 s, "
-                     "SET x 2 in prompt node2. After 3 s, GET x differs."));
-}
-
-/* The short Paxos needs a role. The chat's service `short` needs the ports of the running group, so the lab
- * starts that program. */
-static void suggest_short_program(const struct guide *guide)
-{
-    const char *command = RUN_SHORT;
-
-    if (part_is_paxos(guide->plan)) {
-        command = RUN_SHORT " node1";
-    } else if (part_is_chat(guide->plan)) {
-        command = "run --rm core play parte5 --short";
-    }
-    suggest(_("This is the full program. To run short.c, with your edits:"),
-            STRING_OF("%s %s", guide->compose, command));
-}
-
-static void announce(const struct guide *guide)
-{
-    puts("\n------------------------------------------------------------\n");
-    print_sentence(STRING_OF(_("%s is ready. Ctrl-C stops it."), guide->plan->name));
-    print_sentence(_("Open another terminal in this folder."));
-    suggest(_("Send racing writes, and compare the replicas:"), STRING_OF("%s " RUN_DEMO, guide->compose));
-    suggest(_("Type commands yourself (HELP lists them):"),
-            guide->prompt != NULL ? guide->prompt : STRING_OF("%s " RUN_PROMPT, guide->compose));
-    if (guide->plan->applies == MEMBER_NODE && !guide->plan->agrees) {
-        propose_disagreement();
-    }
-    if (!guide->plan->shares) { /* the short chat has no shared volume */
-        suggest_short_program(guide);
-    }
-    suggest(_("Judge the logs:"), STRING_OF("%s " RUN_COMPARE, guide->compose));
 }
 
 /* Returns false after a signal. */
@@ -201,8 +151,9 @@ static bool await_group(struct guide *guide)
         awaited_broker = awaits_broker;
         if (guide->host.time_ms > report_ms) {
             if (awaits_broker) {
-                print_sentence(_("Still waiting for RabbitMQ. On a busy machine, that can take minutes. The "
-                                 "nodes start after it."));
+                guide_print_sentence(
+                    _("Still waiting for RabbitMQ. On a busy machine, that can take minutes. The "
+                      "nodes start after it."));
             } else if (guide->exited.length == 0) {
                 print_unready_members(guide);
             }
@@ -212,23 +163,80 @@ static bool await_group(struct guide *guide)
     return await(guide, has_caught_up, PATIENCE_MS) && await(guide, has_settled, SETTLE_MS);
 }
 
+/* ---- while the group runs ---- */
+
+static void print_values(struct guide *guide)
+{
+    const struct page page = {.out = stdout, .width = GUIDE_COLUMNS};
+
+    replica_values_print(&guide->values, guide->folder, &page);
+}
+
+static void print_new_leader(struct guide *guide)
+{
+    const char *leader = guide->plan->leader_alias != NULL ? readiness_leader(&guide->readiness) : NULL;
+
+    if (leader != NULL && leader != guide->leader) {
+        putchar('\n');
+        guide_steps_print_leader(&guide->steps, leader);
+        guide->leader = leader;
+    }
+}
+
 /* The guide stays until it is stopped: `docker compose up --wait` fails if a container exits. Its seat also
  * preserves the log while all members are down. */
+static void follow_group(struct guide *guide)
+{
+    while (turn(guide)) {
+        if (is_quiet_since(guide, guide->readiness.printed_us)) {
+            print_new_leader(guide);
+        }
+        if (is_quiet_since(guide, guide->values.changed_us)) {
+            print_values(guide);
+        }
+    }
+}
+
 static void run_guide(struct guide *guide)
 {
     run_host_open(&guide->host, guide->folder);
     if (guide->plan->has_broker) {
-        print_sentence(_("Starting RabbitMQ, and then the nodes…"));
+        guide_print_sentence(_("Starting RabbitMQ, and then the nodes…"));
     }
     if (await_group(guide)) {
-        announce(guide);
-        while (run_host_turn(&guide->host, TURN_MS)) {
-        }
+        print_values(guide); /* the writes that a restarted group has replayed */
+        guide->leader = readiness_leader(&guide->readiness);
+        guide_steps_print(&guide->steps, guide->leader);
+        follow_group(guide);
     }
     run_host_close(&guide->host);
 }
 
 /* ---- the command ---- */
+
+/* The nodes of Parte 4 are named after their roles, so only the other kinds of members have a common prefix.
+ */
+static bool is_replica(const struct part_plan *plan, const char *member)
+{
+    struct text name = text_of(member);
+
+    if (plan->applies == MEMBER_NODE) {
+        return !text_is(name, member_settings[MEMBER_SEQUENCER].role);
+    }
+    return text_skip(&name, member_settings[plan->applies].role);
+}
+
+/* The chat stores posts, and no keys. */
+static void find_replicas(struct guide *guide)
+{
+    for (size_t i = 0; !part_is_chat(guide->plan) && i < guide->members.count; i++) {
+        const char *member = guide->members.items[i];
+        if (is_replica(guide->plan, member)) {
+            arguments_add(&guide->steps.replicas, LIST_OF(member));
+            replica_values_watch(&guide->values, member);
+        }
+    }
+}
 
 static int read_arguments(struct guide *guide, int argc, char **argv, struct error *error)
 {
@@ -240,9 +248,9 @@ static int read_arguments(struct guide *guide, int argc, char **argv, struct err
     opterr = 0;
     while ((letter = getopt_long(argc, argv, "", known, NULL)) != -1 && letter != '?') {
         if (letter == 'p') {
-            guide->prompt = optarg;
+            guide->steps.prompt = optarg;
         } else {
-            guide->compose = optarg;
+            guide->steps.compose = optarg;
         }
     }
     guide->plan = optind + 1 < argc ? part_plan_find(argv[optind]) : NULL;
@@ -251,6 +259,7 @@ static int read_arguments(struct guide *guide, int argc, char **argv, struct err
                          "usage: lab guide PART [--prompt COMMAND] [--compose COMMAND] MEMBER…");
     }
     arguments_add(&guide->members, (const char *const *)argv + optind + 1);
+    find_replicas(guide);
     return 0;
 }
 
@@ -269,7 +278,7 @@ static int open_guide(struct guide *guide, struct group_seat *seat, struct error
 
 int guide_command(int argc, char **argv)
 {
-    struct guide guide = {.compose = "docker compose"};
+    struct guide guide = {.steps = {.group = &guide.readiness, .compose = "docker compose"}};
     struct group_seat seat = {0};
     struct error error;
     int status = 0;
@@ -284,6 +293,7 @@ int guide_command(int argc, char **argv)
     group_folder_leave(&seat);
     readiness_close(&guide.readiness);
     buffer_free(&guide.exited);
+    arguments_free(&guide.steps.replicas);
     arguments_free(&guide.members);
     return status;
 }

@@ -100,15 +100,18 @@ bool event_is_step(const struct history *history, uint32_t event)
     return form_of_step(history, &history->events[event]) != NULL;
 }
 
-struct text value_as_typed(const struct history *history, uint32_t value)
+struct text json_as_typed(struct text json)
 {
-    struct text json = history_text(history, value);
-
     if (json.length < 2 || json.bytes[0] != '"') {
         return json;
     }
     struct text word = {json.bytes + 1, json.length - 2};
     return text_is_name(word, word.length, "-_.") ? word : json;
+}
+
+struct text value_as_typed(const struct history *history, uint32_t value)
+{
+    return json_as_typed(history_text(history, value));
 }
 
 /* Appends "#2 x = 1". */

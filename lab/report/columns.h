@@ -45,7 +45,10 @@ void column_add_step(struct column *column, const struct history *history, uint3
 void column_add_steps(struct column *column, const struct history *history, uint32_t replica,
                       const char *key);
 
-/* A value of `texts` as a user types it: a single word has no quotes. */
+/* A JSON value as a user types it: a single word has no quotes. */
+struct text json_as_typed(struct text json);
+
+/* The same for a value of `texts`. */
 struct text value_as_typed(const struct history *history, uint32_t value);
 
 #endif

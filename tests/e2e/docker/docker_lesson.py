@@ -238,11 +238,11 @@ def use_folder(composition):
     container = composition.containers[0]
     line = f"make {name} && docker compose up"
     with Shell(composition.folder, line) as up:
-        commands = up.guides_commands()
+        commands = up.guides_tools()
         if not check(f"{name}: {line} ends with three commands", len(commands) == 3, up.text()):
             return
         time.sleep(3)
-        check(f"{name}: they stay at the end", up.text().endswith("--rm compare"), up.text())
+        check(f"{name}: they stay at the end", up.text().endswith(" logs guide"), up.text())
 
         noise = re.findall(
             r".*(?:rabbitmq +\| .*(?:##|info)|type HELP|type help|DEBUG).*", "\n".join(up.all())
@@ -270,7 +270,7 @@ def use_folder(composition):
             time.sleep(3)
             check(
                 f"{name}: on the old data, the guide also comes last",
-                up.text().endswith("--rm compare"),
+                up.text().endswith(" logs guide"),
                 up.text(),
             )
             stops(up, name, container)

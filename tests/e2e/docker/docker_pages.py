@@ -106,7 +106,7 @@ class Student:
     def start_group(self, line):
         self.stop_group()
         self.up = self.terminal(line)
-        commands = self.up.guides_commands()
+        commands = self.up.guides_tools()
         has_started = eventually(lambda: not self.containers("created") + self.containers("exited"))
         self.check(line, len(commands) == 3 and has_started, self.up.output()[-3000:])
         return "\n".join(f"  {command}" for command in commands)
@@ -267,6 +267,7 @@ class Student:
                     self.type(line.replace("build/lab", lab))
                 if "cd parte1-multicast" in block:
                     self.repeat_in_parte3(block, readme)
+                    self.change_folder(self.clone)  # "in the repository root"
 
     def repeat_in_parte3(self, block, readme):
         assert "In `parte3-sequencer`, they agree" in readme

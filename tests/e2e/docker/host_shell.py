@@ -9,6 +9,7 @@ from race_screen import RaceScreen
 from terminal import Terminal
 
 BUILD_PATIENCE = 1800  # seconds for a command that builds an image first, on a busy machine
+TOOLS = ("demo", "prompt", "compare")
 
 
 class Shell(Terminal):
@@ -57,10 +58,16 @@ class Shell(Terminal):
         self.keys("Enter")
 
     def guides_commands(self):
-        """Waits until the guide of `up` has spoken, and returns its commands for the full program."""
-        self.shows(r"^guide-1 +\|   docker .* compare$")
-        commands = re.findall(r"^guide-1 +\|   (docker .*)$", self.text(), re.M)
-        return [command for command in commands if "short" not in command]
+        """Waits until the guide of `up` has spoken. Returns the commands that it has on the screen."""
+        self.shows(r"^guide-1 +\|   docker .* logs guide$")
+        rows = self.tmux("capture-pane", "-p", "-J")
+        return re.findall(r"^guide-1 +\|   (\S.*?) *$", rows, re.M)
+
+    def guides_tools(self):
+        """The guide's commands for the demo, a prompt and the judge, as far as it has them."""
+        commands = self.guides_commands()
+        tools = (next((line for line in commands if f"--rm {name}" in line), None) for name in TOOLS)
+        return list(filter(None, tools))
 
     def race_screen(self):
         """Waits for the end of a demo. Returns its screen, without the lines that have scrolled away."""

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
-"""The Compose services demo, prompt, compare and guide, against real processes without Docker."""
+"""The Compose services demo, prompt and compare, against real processes without Docker."""
 
-import contextlib
 import hashlib
 import json
 import os
@@ -11,12 +10,12 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 
 from chat import Chat
 from chat_volume import SharedChat
-from ordem import LIMIT, ROOT, TimeOut, environment_without, lab, program, wait_until
+from group_folder import NODES, Folder, addresses_of, multicast, start_nodes, stop_all
+from ordem import LIMIT, ROOT, environment_without, lab, program, wait_until
 from parte1_group import Group
 from paxos import Cluster
 from rabbitmq import shared_broker
@@ -26,83 +25,15 @@ from repository_copy import copied_repository, type_in
 from tap import main
 from terminal import Terminal
 
-NODES = ["node1", "node2", "node3"]
 SERVERS = ["server1", "server2", "server3"]
 IN_IMAGE = {"LAB_SOURCES": "list", "ORDEM_IMAGE": "large lab"}
 FAULT_LINES_MAX = 25  # of one demo in parts 1 to 4; each takes up to three rows in the terminal of `up`
-
-
-class Folder(tempfile.TemporaryDirectory):
-    """The volume that the containers of a composition share."""
-
-    def __enter__(self):
-        self.path = pathlib.Path(self.name)
-        self.faults = self.path / "faults.json"
-        self.settings = {"LAB_GROUP_DIR": self.name, "NET_FAULTS_FILE": str(self.faults)}
-        return self
-
-    def events(self, kind):
-        lines = (self.path / "log.jsonl").read_text().split("\n")[:-1]
-        return [event for event in map(json.loads, filter(None, lines)) if event["event"] == kind]
-
-    def list_members(self):
-        """As the guide does."""
-        names = {event["node"] for event in self.events("start")}
-        (self.path / "members").write_text("".join(f"{name}\n" for name in sorted(names)))
-
-    def arguments(self, part, replicas, targets):
-        options = [word for target in targets for word in ("--target", target)]
-        return ["race", part, *replicas, "--out", f"{self.name}/report", *options]
-
-    def race(self, part, replicas, targets=(), is_served=True, **settings):
-        """Runs the demo, and returns its screen. With `is_served=False`, writes may get no answer."""
-        status, out, err = lab(*self.arguments(part, replicas, targets), LAB_GROUP_DIR=self.name, **settings)
-        assert not self.faults.exists()
-        if is_served and status == 2 and out != "":
-            raise TimeOut(out)  # the demo waits only a few seconds for an overloaded machine
-        return RaceScreen(status, out + err)
-
-
-class Multicast:
-    """Three nodes of Parte 1, as their composition starts them."""
-
-    def __init__(self, folder, group):
-        self.folder, self.group = folder, group
-        self.fifos = [f"{folder.name}/{name}.fifo" for name in NODES]
-        self.nodes = [self.start(name) for name in NODES]
-
-    def start(self, name):
-        return self.group.start(name, PROMPT_FIFO=f"{self.folder.name}/{name}.fifo")
-
-    def race(self, **settings):
-        return self.folder.race("parte1", NODES, self.fifos, **settings)
-
-
-@contextlib.contextmanager
-def multicast(**settings):
-    with Folder() as folder, Group(**folder.settings, **settings) as group:
-        yield Multicast(folder, group)
-
-
-def addresses_of(nodes):
-    return [f"127.0.0.1:{node.port()}" for node in nodes]
-
-
-def start_nodes(store):
-    nodes = [store.start(name) for name in NODES]
-    return nodes, addresses_of(nodes)
 
 
 def check_as_first(screen, first):
     """After any restart, a demo must give the verdicts of the first one."""
     assert screen.verdicts == first.verdicts and screen.status == first.status, (first, screen)
     assert first.verdicts and "?" not in first.verdicts.values(), first
-
-
-def stop_all(members):
-    """As Ctrl-C does. The group's log then begins anew, but the data stay."""
-    for member in members:
-        member.stop()
 
 
 def check_against_stores(screen, stores):
@@ -507,89 +438,6 @@ def test_compare_judges_the_group_since_its_start_whatever_the_log_level():
         quiet.type("SET y 1", "SET y 2")
         assert quiet.wait() == 0 and quiet.screen() == ""
         assert commands() == 2 and len(folder.events("deliver")) == 2
-
-
-def test_the_guide_ends_with_the_next_commands_once_all_members_are_ready():
-    with Folder() as folder, Group(**folder.settings) as group:
-        screen = folder.path / "guide.txt"
-        command = [program("lab"), "guide", "parte1", *NODES]
-        with (
-            open(screen, "w") as out,
-            subprocess.Popen(command, env=group.environment(), stdout=out) as guide,
-        ):
-            try:
-                group.start_many(2)
-                wait_until((folder.path / "guide.lock").exists, "the guide's start")
-                assert screen.read_text() == ""
-                group.start("node3")
-                wait_until(lambda: screen.read_text().endswith("--rm compare\n"), screen.read_text)
-            finally:
-                guide.terminate()
-
-        lines = screen.read_text().splitlines()
-        assert guide.returncode == 0 and max(map(len, lines)) <= 61
-        assert [line.strip() for line in lines if line.startswith("  ")] == [
-            "docker compose run --rm demo",
-            "docker compose run --rm prompt",
-            "docker compose run --rm short",
-            "docker compose run --rm compare",
-        ]
-        assert (folder.path / "members").read_text().split() == NODES
-
-
-def test_the_guide_of_parte3_waits_for_the_replay_after_a_restart():
-    with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
-        sequencer = store.start("sequencer", "sequencer")
-        nodes, targets = start_nodes(store)
-        folder.race("parte3", NODES, targets)
-        stop_all([sequencer, *nodes])
-
-        # The replay comes long after the node's last request for it.
-        store.start("node1", NET_DELAY_MS="3000")
-        store.start("sequencer", "sequencer")
-        command = [program("lab"), "guide", "parte3", "sequencer", "node1"]
-        with subprocess.Popen(command, env=os.environ | folder.settings, stdout=subprocess.PIPE) as guide:
-            try:
-                assert any(b"is ready" in line for line in guide.stdout)
-                assert [event["seq"] for event in folder.events("deliver")] == [1, 2]
-            finally:
-                guide.terminate()
-
-
-def test_the_guide_names_a_member_that_has_exited():
-    with Folder() as folder, Group(**folder.settings) as group:
-        screen = folder.path / "guide.txt"
-        command = [program("lab"), "guide", "parte1", *NODES]
-        with (
-            open(screen, "w") as out,
-            subprocess.Popen(command, env=group.environment(), stdout=out) as guide,
-        ):
-            try:
-                group.start_many(2)[1].kill()
-                wait_until(lambda: screen.read_text().endswith("docker compose up\n"), screen.read_text)
-            finally:
-                guide.terminate()
-        assert screen.read_text().startswith("Exited: node2.\n"), screen.read_text()
-
-
-def long_the_guide_tells_a_slow_broker_from_members_that_do_not_start():
-    """The guide reports after a minute. The broker of one group is ready, but that of the other is not."""
-    with Folder() as slow, Folder() as refused, contextlib.ExitStack() as stack:
-        (slow.path / "rabbitmq.broker").write_text("ready\n")
-        (slow.path / "rabbitmq2.broker").touch()
-        (refused.path / "rabbitmq.broker").write_text("ready\n")
-        for folder in slow, refused:
-            command = [program("lab"), "guide", "parte2", *NODES]
-            out = stack.enter_context(open(folder.path / "guide.txt", "w"))
-            guide = stack.enter_context(
-                subprocess.Popen(command, env=os.environ | folder.settings, stdout=out)
-            )
-            stack.callback(guide.terminate)
-
-        time.sleep(55)
-        wait_until(lambda: "Not running: node1" in (refused.path / "guide.txt").read_text(), "the report")
-        wait_until(lambda: "waiting for RabbitMQ" in (slow.path / "guide.txt").read_text(), "the report")
-        assert "Not running" not in (slow.path / "guide.txt").read_text()
 
 
 def test_a_prompt_fifo_must_be_a_pipe():

@@ -1,0 +1,198 @@
+#include "lab/compose/guide_steps.h"
+
+#include "common/base/words.h"
+#include "common/config.h"
+#include "lab/compose/race_ending.h"
+#include "lab/report/report_page.h"
+
+/* Two ports of paxos/docker-compose.yml, without their PORT_PREFIX. Proposer N has the port 8000 + N. */
+#define PAXOS_PAGE_PORT      8501
+#define PAXOS_PROPOSERS_PORT 8000
+
+/* The shell fills in the timestamp. A proposer takes a command with a used timestamp for a retry. */
+#define PAXOS_WRITE                                                                                          \
+    "'{\"clientId\":\"me\",\"timestamp\":'$(date "                                                           \
+    "+%s)',\"operation\":\"SET\",\"resource\":\"x\",\"data\":\"1\"}'"
+
+/* ---- sentences and commands ---- */
+
+void guide_print_sentence(const char *sentence)
+{
+    const struct page page = {.out = stdout, .width = GUIDE_COLUMNS};
+
+    page_print_sentence(&page, STYLE_PLAIN, sentence);
+    fflush(stdout);
+}
+
+static void print_command(const char *command)
+{
+    printf("  %s\n", command);
+    fflush(stdout);
+}
+
+void guide_suggest(const char *purpose, const char *command)
+{
+    guide_print_sentence(purpose);
+    print_command(command);
+}
+
+/* Without such a replica, as in the chat, the service chooses. */
+static void print_prompt(const struct guide_steps *steps, size_t replica)
+{
+    if (steps->prompt != NULL) {
+        print_command(steps->prompt);
+    } else if (replica < steps->replicas.count) {
+        print_command(STRING_OF("%s run --rm prompt %s", steps->compose, steps->replicas.items[replica]));
+    } else {
+        print_command(STRING_OF("%s run --rm prompt", steps->compose));
+    }
+}
+
+static bool is_set(const char *variable)
+{
+    return config_text(variable, NULL) != NULL;
+}
+
+/* Prints the `up` that adds a setting, and keeps those that common/group.yml has passed on to the guide. */
+static void print_restart(const struct guide_steps *steps, const char *setting)
+{
+    static const char *const kept[] = {"PORTS",       "LOCAL_PORTS",      "BROKER_PORT", "LOCAL_BROKER_PORT",
+                                       "PORT_PREFIX", "PUBLISH_RABBITMQ", "LAG_MS",      "LOG_FORMAT"};
+    struct buffer line = {0};
+
+    for (size_t i = 0; i < COUNT_OF(kept); i++) {
+        if (is_set(kept[i])) {
+            buffer_add_format(&line, "%s=", kept[i]);
+            argument_quote(config_text(kept[i], ""), &line);
+            buffer_add_char(&line, ' ');
+        }
+    }
+    buffer_add_format(&line, "%s %s up", setting, steps->compose);
+    print_command(buffer_string(&line));
+    buffer_free(&line);
+}
+
+/* ---- the experiments ---- */
+
+/* A person types too slowly to race on a good network. */
+static void print_race_by_hand(const struct guide_steps *steps)
+{
+    if (!is_set("LAG_MS")) {
+        guide_print_sentence(_("To race by hand, press Ctrl-C, and slow the network down:"));
+        print_restart(steps, "LAG_MS=3000");
+    }
+    guide_print_sentence(_("Open two prompts. Type SET x 1 in the first and, at once, SET x 2 in the second. "
+                           "Then watch this terminal:"));
+    print_prompt(steps, 0);
+    print_prompt(steps, 1);
+}
+
+static void print_write_at_follower(const struct guide_steps *steps)
+{
+    guide_print_sentence(_("Type SET x 1 at the leader, and watch this terminal:"));
+    print_prompt(steps, 0);
+    guide_print_sentence(_("Type GET x and SET x 2 at a follower. It refuses the write:"));
+    print_prompt(steps, 1);
+}
+
+/* The write goes to a follower, which redirects it. So the same line works after the leader has stopped. */
+static void print_write_by_curl(const char *leader)
+{
+    const char *prefix = config_text("PORT_PREFIX", "");
+    int follower = text_is(text_of(leader), "proposer-1") ? 2 : 1;
+
+    printf(_("Watch the cluster at http://localhost:%s%d\n"), prefix, PAXOS_PAGE_PORT);
+    guide_suggest(_("Write x = 1, before and after the leader stops:"),
+                  STRING_OF("curl -L localhost:%s%d/propose -d %s", prefix, PAXOS_PROPOSERS_PORT + follower,
+                            PAXOS_WRITE));
+}
+
+static void print_post(const struct guide_steps *steps)
+{
+    bool has_passwords = text_is_caseless(text_of(config_text("ACCOUNTS", "none")), "passwords");
+
+    guide_print_sentence(_("Open a client. Post before and after the stop:"));
+    print_prompt(steps, 0);
+    printf("    %slogin ana\n    create sala\n    pub sala bom dia\n",
+           has_passwords ? "register ana\n    " : "");
+}
+
+/* `verb` is "stop" or "start". The chat's Compose files put "chat_" before the name of each container. */
+static void print_docker(const struct guide_steps *steps, const char *verb, const char *member)
+{
+    print_command(STRING_OF("docker %s %s%s", verb, part_is_chat(steps->group->plan) ? "chat_" : "", member));
+}
+
+void guide_steps_print_leader(const struct guide_steps *steps, const char *leader)
+{
+    const struct part_plan *plan = steps->group->plan;
+    const char *dead = readiness_find_dead(steps->group, member_settings[plan->elects].role);
+    bool is_primary = part_is_chat(plan) && !plan->shares;
+    const char *news =
+        STRING_OF(is_primary ? _("%s is the primary now.") : _("%s is the leader now."), leader);
+
+    if (dead != NULL) {
+        guide_print_sentence(STRING_OF(_("%s To start %s again:"), news, dead));
+        print_docker(steps, "start", dead);
+    } else {
+        guide_print_sentence(STRING_OF(_("%s Stop it, and later start it:"), news));
+        print_docker(steps, "stop", leader);
+        print_docker(steps, "start", leader);
+    }
+}
+
+/* ---- the whole screen ---- */
+
+static void print_demo(const struct guide_steps *steps)
+{
+    guide_suggest(_("Let the lab send racing writes, and then judge the logs:"),
+                  STRING_OF("%s run --rm demo", steps->compose));
+    print_command(STRING_OF("%s run --rm compare", steps->compose));
+}
+
+static void print_experiments(const struct guide_steps *steps, const char *leader)
+{
+    const struct part_plan *plan = steps->group->plan;
+
+    if (plan->leader_alias == NULL) {
+        print_demo(steps);
+        putchar('\n');
+        if (plan->first_takes_sets) {
+            print_write_at_follower(steps);
+        } else {
+            print_race_by_hand(steps);
+        }
+        return;
+    }
+    if (part_is_paxos(plan)) {
+        print_write_by_curl(leader);
+    } else {
+        print_post(steps);
+    }
+    if (leader != NULL) {
+        guide_steps_print_leader(steps, leader);
+    }
+    putchar('\n');
+    print_demo(steps); /* last, because Paxos's demo replaces the leader that was just named */
+}
+
+void guide_steps_print(const struct guide_steps *steps, const char *leader)
+{
+    const struct part_plan *plan = steps->group->plan;
+
+    puts("------------------------------------------------------------");
+    guide_print_sentence(STRING_OF(_("%s is ready. Ctrl-C stops it."), plan->name));
+    guide_print_sentence(_("Type these commands in other terminals, in this folder."));
+    putchar('\n');
+    print_experiments(steps, leader);
+    putchar('\n');
+    if (!plan->shares) { /* the short chat has no shared volume */
+        guide_suggest(_("This is the full program. To run short.c, with your edits:"),
+                      RACE_SHORT_COMMAND(plan));
+    }
+    if (!is_set("LOG_FORMAT")) {
+        guide_print_sentence(_("For a projector, start with shorter lines:"));
+        print_restart(steps, "LOG_FORMAT=short");
+    }
+    guide_suggest(_("To see these steps again:"), STRING_OF("%s logs guide", steps->compose));
+}
