@@ -160,7 +160,7 @@ class Terminals:
 
 
 def test_the_first_session_of_the_readme_works():
-    page = read("README.md")
+    page = read("README.md").split("\n### Without Docker\n")[1]
     with scratch_folder() as folder:
         done = subprocess.run(
             [program("lab"), *blocks(page, "sh")[0][-1].split()[1:], "--out", os.path.join(folder, "run")],
