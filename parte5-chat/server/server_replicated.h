@@ -55,6 +55,7 @@ struct replicated_state {
     bool majority;                      /* QUORUM=majority */
     uint64_t timeout_ms, patience_ms;   /* HEARTBEAT_TIMEOUT_MS, REPLICATION_TIMEOUT_MS */
     struct candidacy candidacy;
+    int64_t led_epoch; /* the last one that this server began; at a step-down, the rules have a later one */
 
     struct zmq_socket reference; /* ZMQ_DEALER at the reference server: [][request] */
     struct peer_watch reference_watch;

@@ -50,6 +50,20 @@ def test_a_request_to_a_paused_server_takes_effect_once():
         assert posts == [f"{number} {i}" for number in chat.servers for i in range(6)] + ["end"]
 
 
+def test_a_primary_that_yields_to_a_later_term_logs_no_tie():
+    with Chat(2) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.wait_until_in_sync()
+        old = chat.servers[chat.leader()]
+        other = next(server for server in chat.servers.values() if server is not old)
+        before = len(old.events("step_down"))
+        pause(old)
+        wait_until(other.leads, "the takeover")
+        resume(old)
+        step_down = wait_until(lambda: old.events("step_down")[before:], "the step-down")[0]
+        assert "tie" not in step_down["message"], step_down
+
+
 def test_a_plain_req_client_gets_its_answer_at_a_takeover_and_its_post_is_stored_once():
     """That client sends no request id. A paused backup keeps the primary from answering."""
     times = {"HEARTBEAT_TIMEOUT_MS": "4000", "REPLICATION_TIMEOUT_MS": "3000", "REQUEST_TIMEOUT_MS": "3000"}
