@@ -15,6 +15,11 @@ function findLeader(members) {
   return leader;
 }
 
+/* True until each process has answered the client's first poll, or has failed to. */
+function isAsking(members) {
+  return members.some(({state}) => state === "unknown");
+}
+
 /* Explains why no proposer leads. It blames the acceptors only if too many are known to be down. The client
  * may watch only some of them, so their own member list gives the total. */
 function explainNoLeader(members) {
@@ -191,9 +196,10 @@ class Cluster {
     if (leader !== null) {
       setText(this.headline, word("leads", name, formatBallot(leader.status.ballot)));
     } else {
-      setText(this.headline, explainNoLeader(members));
+      setText(this.headline, isAsking(members) ? word("asking_members") : explainNoLeader(members));
     }
-    this.headline.classList.toggle("bad", leader === null);
+    this.headline.classList.toggle("leads", leader !== null);
+    this.headline.classList.toggle("bad", leader === null && !isAsking(members));
     const now = formatClock(new Date().toISOString(), false);
     if (name !== null && this.lastLeader !== null && name !== this.lastLeader) {
       this.showChange(word("leader_now", name, now, this.lastLeader));
@@ -239,7 +245,7 @@ class Cluster {
     if (applied >= 0) facts.push(word("applied_to", formatNumber(applied)));
     if (this.speed !== null)
       facts.push(word("per_second", formatNumber(this.speed, this.speed < 10 ? 1 : 0)));
-    facts.push(word("up_count", up, members.length));
+    if (!isAsking(members)) facts.push(word("up_count", up, members.length));
     setText(this.facts, facts.join(" · "));
   }
 }

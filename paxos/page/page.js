@@ -57,7 +57,7 @@ class Page {
     document.title = `Paxos · ${news.name}`;
     this.silence.hidden = true;
     for (const part of [this.cluster, this.load, this.history, this.logs]) part.update(news);
-    this.ready = news.members.every(({state}) => state !== "unknown");
+    this.ready = !isAsking(news.members);
   }
 
   showSilence(age) {

@@ -27,6 +27,7 @@ const WORDS = {
   client_does: ["send commands", "enviam comandos"],
 
   leads: ["{0} leads with ballot {1}", "{0} lidera com a proposta {1}"],
+  asking_members: ["Asking the processes…", "Consultando os processos…"],
   no_leader: ["No leader: writes wait", "Sem líder: as escritas esperam"],
   no_majority: [
     "No leader. Acceptors that answer: {0} of {1}. A majority needs {2}.",

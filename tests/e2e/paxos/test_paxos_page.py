@@ -120,6 +120,23 @@ def long_the_page_shows_all_members_and_the_leaders_ballot():
     assert browser.errors() == [] and foreign_requests(browser, cluster.clients[0]) == []
 
 
+def long_the_page_reports_no_failure_before_the_members_were_asked():
+    browser = open_page(shared_cluster().clients[0])
+
+    def paint(state):
+        """The text and the colour of the summary, if all members are in this state."""
+        return browser.run(
+            """const cluster = new Cluster(() => {});
+            const member = {name: "proposer-1", role: "proposer", state: arguments[0], status: null};
+            cluster.update({name: "client-1", members: [member]});
+            return [cluster.facts.textContent, cluster.headline.classList.contains("bad")];""",
+            state,
+        )
+
+    assert paint("unknown") == ["", False]
+    assert paint("down") == ["0 of 1 processes answer", True]
+
+
 # Tier: submission
 def long_a_value_written_on_one_page_is_read_on_another():
     cluster = shared_cluster()
