@@ -113,7 +113,7 @@ static const struct {
     {"close", N_("Close")},
     {"states", N_("Final states")},
     {"states_note", N_("The data of each replica that was up at the end. Keys that differ are marked.")},
-    {"states_equal", N_("All replicas have the same data (keys: {0}).")},
+    {"states_equal", N_("All replicas agree on the keys that the logs write (keys: {0}).")},
     {"states_differ", N_("Keys that differ: {0} of {1}.")},
     {"states_chat",
      N_("In the chat, a key is a channel or a user, and its value is the last message to it.")},

@@ -45,11 +45,19 @@ static size_t print_cell(const struct page *page, const struct column_cell *cell
     return width;
 }
 
+/* True if the column adds only spaces to this row. */
+static bool is_blank(const struct column *column, size_t row)
+{
+    bool has_text = row < column->count && column->cells[row].text[0] != '\0';
+
+    return !has_text && text_trim(text_of(column->margin)).length == 0;
+}
+
 static void print_row(const struct page *page, const struct column *columns, size_t count, size_t row)
 {
     size_t padding = 0; /* of the previous cell; a line does not end in spaces */
 
-    while (row >= columns[count - 1].count && text_trim(text_of(columns[count - 1].margin)).length == 0) {
+    while (count > 0 && is_blank(&columns[count - 1], row)) {
         count--;
     }
     for (const struct column *column = columns; column < columns + count; column++) {

@@ -9,6 +9,10 @@
 /* Prints a headline if the service stopped, clients gave up, or a subscriber missed posts. */
 void report_print_outage(struct page *page);
 
+/* Prints one sentence: the replicas agree, they differ, or the logs cannot tell. Returns false, and prints
+ * nothing, if the logs are not about replicas. */
+bool report_print_answer(struct page *page);
+
 /* Prints the counts, the clients' results and the lab's interventions. */
 void report_print_summary(struct page *page, bool is_brief);
 
@@ -22,6 +26,9 @@ void report_print_verdicts(struct page *page);
 enum style report_style_of(const struct report *report, enum guarantee guarantee);
 
 /* ---- report_tables.c ---- */
+
+/* Appends the two values in the counterexample of convergence: "x is "2" at node1, but x is "1" at node3". */
+void report_describe_difference(const struct report *report, struct buffer *out);
 
 /* Prints the keys that differ. Then prints all steps of a short run, or else where the orders diverge. */
 void report_print_tables(struct page *page);

@@ -204,8 +204,11 @@ static void print_screen(struct page *page, struct layout layout)
     enum brevity brevity = layout.brevity;
 
     report_print_outage(page);
+    bool has_answer = report_print_answer(page);
     if (brevity < OMIT_SUMMARY) {
         report_print_summary(page, brevity >= BRIEF_NOTES);
+    }
+    if (brevity < OMIT_SUMMARY || has_answer) {
         fputc('\n', page->out);
     }
     report_print_problems(page, brevity < BRIEF_NOTES ? HISTORY_PROBLEMS_MAX : 1);

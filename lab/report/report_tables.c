@@ -94,16 +94,23 @@ static void table_print(const struct page *page, struct table *table, const char
 
 /* ---- final values ---- */
 
-/* `process` must be among the judgement's replicas. */
-static struct text final_value(const struct report *report, const struct difference *difference,
-                               uint32_t process)
+/* Returns an entry of `texts`, or NAMES_NONE. `process` must be among the judgement's replicas. */
+static uint32_t find_final_value(const struct report *report, const struct difference *difference,
+                                 uint32_t process)
 {
     size_t replica = 0;
 
     while (report->judgement.replicas[replica] != process) {
         replica++;
     }
-    uint32_t value = history_value_at(&report->history, difference->last_set[replica]);
+    return history_value_at(&report->history, difference->last_set[replica]);
+}
+
+static struct text final_value(const struct report *report, const struct difference *difference,
+                               uint32_t process)
+{
+    uint32_t value = find_final_value(report, difference, process);
+
     return value != NAMES_NONE ? history_text(&report->history, value) : text_of(_("not set"));
 }
 
@@ -117,6 +124,27 @@ static size_t find_difference(const struct report *report, const struct verdict 
         index++;
     }
     return index;
+}
+
+/* Appends "x is "2" at node1". */
+static void describe_final_value(const struct report *report, const struct difference *difference,
+                                 uint32_t process, struct buffer *out)
+{
+    uint32_t value = find_final_value(report, difference, process);
+
+    sentence_add(out, &report->history,
+                 value != NAMES_NONE ? _("{1} is {2} at {3}") : _("{1} is not set at {3}"),
+                 the_name(difference->key), the_value(value), the_process(process));
+}
+
+void report_describe_difference(const struct report *report, struct buffer *out)
+{
+    const struct verdict *story = &report->judgement.verdicts[GUARANTEE_CONVERGENCE];
+    const struct difference *difference = &report->judgement.differences[find_difference(report, story)];
+
+    describe_final_value(report, difference, story->compared[0], out);
+    buffer_add_string(out, _(", but "));
+    describe_final_value(report, difference, story->compared[1], out);
 }
 
 /* Prints up to `most` keys, including that of the story of convergence. */
@@ -298,22 +326,94 @@ static bool is_short_run(const struct report *report, size_t steps_max)
     return true;
 }
 
+/* The steps of one replica in a short run. */
+struct steps {
+    uint32_t events[COLUMN_ROWS_MAX];
+    size_t count;
+    size_t next; /* the first that has no row yet */
+};
+
+static struct steps steps_of(const struct history *history, const struct process *process)
+{
+    struct steps steps = {0};
+
+    for (size_t i = 0; i < process->event_count && steps.count < COUNT_OF(steps.events); i++) {
+        if (event_is_step(history, process->events[i])) {
+            steps.events[steps.count++] = process->events[i];
+        }
+    }
+    return steps;
+}
+
+/* Returns true if the replica delivers the command, but only after its next step. */
+static bool delivers_later(const struct history *history, const struct steps *steps, uint32_t command)
+{
+    for (size_t i = steps->next; i < steps->count; i++) {
+        const struct event *step = &history->events[steps->events[i]];
+        if (step->kind == EVENT_DELIVER && step->command == command) {
+            return i > steps->next;
+        }
+    }
+    return false;
+}
+
+/* Returns true if the next step of replica `own` is a delivery that another replica has further down. */
+static bool step_waits(const struct history *history, const struct steps *steps, size_t count, size_t own)
+{
+    const struct event *step = &history->events[steps[own].events[steps[own].next]];
+
+    for (size_t r = 0; r < count && step->kind == EVENT_DELIVER; r++) {
+        if (delivers_later(history, &steps[r], step->command)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds the next step of each replica. A delivery waits for those of the same command, so that they share a
+ * row. If all steps wait, the orders differ, and the row shows that. Returns the number of steps added. */
+static size_t add_row_of_steps(struct table *table, const struct history *history, struct steps *steps)
+{
+    bool is_ready[REPLICAS_SHOWN] = {false};
+    bool all_wait = true;
+    size_t added = 0;
+
+    for (size_t r = 0; r < table->replicas; r++) {
+        if (steps[r].next < steps[r].count) {
+            is_ready[r] = !step_waits(history, steps, table->replicas, r);
+            all_wait &= !is_ready[r];
+        }
+    }
+    for (size_t r = 0; r < table->replicas; r++) {
+        if (steps[r].next < steps[r].count && (is_ready[r] || all_wait)) {
+            column_add_step(&table->columns[1 + r], history, steps[r].events[steps[r].next++]);
+            added++;
+        } else {
+            column_add(&table->columns[1 + r], STYLE_PLAIN, text_of(""));
+        }
+    }
+    return added;
+}
+
 /* Returns false, and prints nothing, if the page is too narrow for whole steps. */
 static bool print_steps(const struct page *page, size_t most)
 {
     const struct history *history = &page->report->history;
+    struct steps steps[REPLICAS_SHOWN];
+    size_t left = 0;
     struct table table;
 
     table_begin(&table, page->report, NULL, "    ", "");
     size_t room = fit_cells(page, strlen(table.columns[0].margin), table.replicas);
     for (size_t r = 0; r < table.replicas; r++) {
-        const struct process *process = &history->processes[table.processes[r]];
+        steps[r] = steps_of(history, &history->processes[table.processes[r]]);
+        left += steps[r].count;
+    }
+    while (left > 0) {
+        left -= add_row_of_steps(&table, history, steps);
+    }
+    for (size_t r = 0; r < table.replicas; r++) {
         struct column *column = &table.columns[1 + r];
-        for (size_t i = 0; i < process->event_count; i++) {
-            if (event_is_step(history, process->events[i])) {
-                column_add_step(column, history, process->events[i]);
-            }
-        }
         if (column->count - 1 > most) { /* the first cell has the replica's name */
             column->count = most;
             column_add(column, STYLE_FAINT, text_of("…"));

@@ -277,6 +277,52 @@ void report_print_outage(struct page *page)
     }
 }
 
+/* Claims no more than the verdict does. */
+static void describe_agreement(const struct report *report, enum guarantee guarantee, struct buffer *out)
+{
+    const struct judgement *judgement = &report->judgement;
+    bool has_all = judgement->replica_count == judgement->nodes;
+
+    buffer_add_format(out, has_all ? _("The %zu replicas agree") : _("The %zu remaining replicas agree"),
+                      judgement->replica_count);
+    buffer_add_string(out, judgement->has_older_data ? _(" on the writes in these logs") : "");
+    buffer_add_string(out, judgement->verdicts[guarantee].so_far ? _(" so far") : "");
+    buffer_add_string(out, luck_remark(report, guarantee) != NULL ? _(", but this part does not promise that")
+                                                                  : "");
+}
+
+bool report_print_answer(struct page *page)
+{
+    const struct judgement *judgement = &page->report->judgement;
+    enum guarantee guarantee = judgement->first == GUARANTEE_KEPT ? GUARANTEE_EQUAL : GUARANTEE_CONVERGENCE;
+    const struct verdict *verdict = &judgement->verdicts[guarantee];
+    struct buffer *line = &page->scratch;
+
+    if (judgement_why_unjudged(judgement, guarantee).bytes != NULL) {
+        return false;
+    }
+    buffer_clear(line);
+    if (verdict->outcome == OUTCOME_HOLDS) {
+        describe_agreement(page->report, guarantee, line);
+    } else if (verdict->outcome == OUTCOME_UNKNOWN) {
+        buffer_add_string(line, _("The logs cannot tell whether the replicas agree"));
+    } else {
+        buffer_add_string(line, _("The replicas differ: "));
+        if (guarantee == GUARANTEE_CONVERGENCE) {
+            report_describe_difference(page->report, line);
+        } else {
+            buffer_add_text(line, buffer_text(&verdict->story));
+        }
+    }
+    buffer_add_char(line, '.');
+    fputs("  ", page->out);
+    page_set_style(page, STYLE_STRONG);
+    page_print_line(page, buffer_text(line), 2, 4);
+    page_set_style(page, STYLE_PLAIN);
+    fputc('\n', page->out);
+    return true;
+}
+
 void report_print_summary(struct page *page, bool is_brief)
 {
     print_counts(page);
@@ -374,6 +420,9 @@ void report_text(const struct report *report, FILE *out, bool colour)
     }
     fputc('\n', out);
     report_print_outage(&page);
+    if (is_terminal) {
+        report_print_answer(&page);
+    }
     report_print_summary(&page, false);
     fputc('\n', out);
     report_print_problems(&page, HISTORY_PROBLEMS_MAX);

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ordem import lab, scratch_folder
 from tap import main
+from test_lab_compare_cases import log
 
 ROLES = {"the leader": "leader", "ana": "follower", "bia": "follower", "caio": "follower"}
 
@@ -96,6 +97,15 @@ def test_only_commands_before_the_leaders_first_are_from_an_earlier_run():
         write_logs(folder, sent=[1])
         status, out, _ = lab("compare", folder)
         assert status == 2 and "log each send" in out and "earlier run" not in out, out
+
+
+def test_a_client_of_paxos_is_not_asked_for_a_log():
+    script = 'p start role="proposer"; a start; b start; p send m1; a deliver m1 seq=1; b deliver m1 seq=1'
+    status, out, _ = lab("compare", "-", input=log(script, "paxos").encode())
+    assert status == 2 and "the client m left no log" in out and "add it" not in out, out
+
+    out = lab("compare", "-", input=log(script.replace("proposer", "sequencer"), "parte3").encode())[1]
+    assert "add it" in out and "curl" not in out, out
 
 
 def test_two_commands_with_one_id_get_the_usual_causes():

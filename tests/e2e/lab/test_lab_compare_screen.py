@@ -77,6 +77,67 @@ def test_a_container_gets_one_screen_before_its_terminal_has_a_size():
         assert any("Add --all" in row for row in terminal.screen()), terminal.screen()
 
 
+# ---- the answer ----
+
+TWO_WRITES = "a start; b start; c start; a send a1; b send b1; a deliver a1; a deliver b1; "
+B_AGREES = "b deliver a1; b deliver b1; "
+ALL_AGREE = TWO_WRITES + B_AGREES + "c deliver a1; c deliver b1"
+STOPS = "; a stop; b stop; c stop"
+
+
+def rows_for(script, part="parte3", *options, language="C.UTF-8"):
+    with scratch_folder() as folder:
+        Path(folder, "all.jsonl").write_text(log(script, part))
+        return at_terminal("compare", folder, *options, language=language)
+
+
+def test_the_first_sentence_says_whether_the_replicas_agree():
+    differ = TWO_WRITES + B_AGREES + "c deliver b1; c deliver a1" + STOPS
+    for arguments, answer in (
+        ([ALL_AGREE + STOPS], "The 3 replicas agree."),
+        ([ALL_AGREE, "parte1"], "The 3 replicas agree so far, but this part does not promise that."),
+        (
+            [TWO_WRITES + B_AGREES + "a stop; b stop", "parte3", "--killed", "c"],
+            "The 2 remaining replicas agree.",
+        ),
+        ([differ], 'The replicas differ: x is "b1" at a, but x is "a1" at c.'),
+        (
+            [TWO_WRITES + B_AGREES + "c deliver a1; a stop; b stop"],
+            "The logs cannot tell whether the replicas agree.",
+        ),
+    ):
+        rows = rows_for(*arguments)
+        assert rows[0] == f"  {answer}" and len(rows) < 24, rows
+    assert rows_for(differ, language="pt_BR.UTF-8")[0].startswith("  As réplicas divergem: x vale")
+
+
+def test_replicas_with_older_data_agree_only_on_the_logged_writes():
+    script = "; ".join(f"{node} start; {node} recover installed_seq=2" for node in "ab")
+    script += "; a send a1 seq=3; a deliver a1 seq=3; b deliver a1 seq=3"
+    convergence = judge(text=log(script, "parte4"))["convergence"]
+    assert convergence["outcome"] == "holds" and "older data is not compared" in convergence["finding"]
+    assert rows_for(script, "parte4")[0] == "  The 2 replicas agree on the writes in these logs so far."
+
+
+def steps_table(script):
+    """The rows of the table of steps, with "|" between the cells of the replicas a, b and c."""
+    out = lab("compare", "-", input=log(script + STOPS).encode())[1]
+    names, *rows = out.split("What each replica did\n")[1].split("\n\n")[0].splitlines()
+    a, b, c = (names.index(name) for name in "abc")
+    assert all(row == row.rstrip() for row in rows), rows
+    return ["|".join(re.sub(" +x = ", " ", cell.strip()) for cell in (r[a:b], r[b:c], r[c:])) for r in rows]
+
+
+def test_the_deliveries_of_one_command_share_a_row_unless_the_orders_differ():
+    same = ["deliver a1|deliver a1|deliver a1", "deliver b1|deliver b1|deliver b1"]
+    assert steps_table(ALL_AGREE.replace("b deliver a1", "b hold b1; b deliver a1")) == ["|hold b1|", *same]
+    assert steps_table(TWO_WRITES + B_AGREES + "c deliver b1") == ["deliver a1|deliver a1|", same[1]]
+    assert steps_table(TWO_WRITES + B_AGREES + "c deliver b1; c deliver a1") == [
+        "deliver a1|deliver a1|deliver b1",
+        "deliver b1|deliver b1|deliver a1",
+    ]
+
+
 # ---- one story ----
 
 LETTERS = "abcdefghijklmnopqrstuvwxyz"

@@ -175,8 +175,8 @@ def test_the_json_has_the_events_of_the_logs_and_the_race_can_be_repeated():
         status, out, _ = lab("run", "--again", f"{folder}/parte1-race")
         assert status == 1 and "✗ total order" in out, out
 
-        status, out, _ = lab("compare", f"{folder}/paxos-race")  # has the same columns, although they agree
-        assert status == 0 and "deliver #1 x = 1  deliver #1 x = 1  hold    #2 x = 2\n" in out, out
+        status, out, _ = lab("compare", f"{folder}/paxos-race")  # has the same steps, although they agree
+        assert status == 0 and "  hold    #2 x = 2\n    " + 3 * "  deliver #1 x = 1" + "\n" in out, out
 
 
 def show_edited(source, old, new, *parts):
