@@ -29,6 +29,7 @@ IS_SIMULATED = "ORDEM_RULE_SIMULATED" in os.environ
 WATCH_PATH = os.environ.get("ORDEM_RULE_WATCH", "")
 THREADS_MAX = 256 if ALARM_SECONDS > 0 else 16  # left by earlier lives; the sandbox of lab grade allows few
 EXIT_RENEW = 75  # RULE_PROGRAM_RENEW
+STDOUT_NAMES = 1, "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"
 
 # A token.py of the rule lives in this package, so that Python's modules still get their own token.py.
 PACKAGE = "_rule"
@@ -43,6 +44,7 @@ ANSWERS = os.dup(1)
 own_files = {NAME}
 own_modules = {"__main__"}
 python_import, python_input = builtins.__import__, builtins.input
+python_open, python_write = open, os.write
 
 
 # ---- Failures ----
@@ -401,14 +403,33 @@ class Events(io.FileIO):
                 note_unsimulated("thread", NAME)
 
 
+def write_descriptor(descriptor: int, data: Any, /) -> int:
+    """Replaces os.write. What the rule prints before it takes an event is not an answer."""
+    if descriptor != 1 or events.has_begun:
+        return python_write(descriptor, data)
+    if select.select([0], [], [], 0)[0]:
+        return python_write(2, data)
+    events.has_begun = True  # it reads without sys.stdin
+    set_timers(0, 0)
+    return python_write(1, data)
+
+
 class Output(io.FileIO):
-    """Standard output. What the rule prints before it takes an event is not an answer."""
+    """Standard output."""
 
     def write(self, data: Any, /) -> int:
-        if not events.has_begun and not select.select([0], [], [], 0)[0]:  # it reads without sys.stdin
-            events.has_begun = True
-            set_timers(0, 0)
-        return os.write(1 if events.has_begun else 2, data)
+        return write_descriptor(1, data)
+
+
+def open_file(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
+    """Replaces open. Standard output stays an Output, whichever name the rule opens it by."""
+    name = os.fspath(file) if isinstance(file, os.PathLike) else file
+    if name not in STDOUT_NAMES:
+        return python_open(file, mode, *arguments, **options)
+    output = Output(1, "w", closefd=False)
+    if "b" in mode:
+        return output
+    return io.TextIOWrapper(io.BufferedWriter(output), "utf-8", line_buffering=True)
 
 
 def start_child(start: Any, *arguments: Any, **options: Any) -> Any:
@@ -436,7 +457,7 @@ def open_streams() -> None:
     global events
     events = Events(0, closefd=False)
     stdin = io.TextIOWrapper(io.BufferedReader(events), "utf-8")
-    stdout = io.TextIOWrapper(io.BufferedWriter(Output(1, "w", closefd=False)), "utf-8", line_buffering=True)
+    stdout = open_file(1, "w")
     vars(sys).update(stdin=stdin, __stdin__=stdin, stdout=stdout, __stdout__=stdout)
 
 
@@ -482,6 +503,9 @@ def main() -> None:
     sys.path.append(FOLDER)
     sys.meta_path.insert(sys.meta_path.index(PathFinder), OwnFinder)
     vars(builtins).update(__import__=import_own_first, input=input_without_prompt)
+    for module in builtins, io:
+        vars(module).update(open=functools.partial(open_file))  # as a class's attribute, it gets no self
+    vars(os).update(write=write_descriptor)
     for module, name in (os, "system"), (os, "posix_spawn"), (_posixsubprocess, "fork_exec"):
         setattr(module, name, functools.partial(start_child, getattr(module, name)))
     signal.signal(signal.SIGPROF, on_timer)

@@ -92,11 +92,20 @@ threading.Thread(target=leave_later, daemon=True).start()
 
 OWN_FOLDER_FIRST = "import os, sys\nsys.path.insert(0, os.path.dirname(__file__))\n"
 STARTS_ANEW = "from lib import state\nassert not state.used\nstate.used = True\nprint('starting')\n"
+REOPENS_STDOUT = """import logging, os, sys
+logging.basicConfig(filename="/dev/stdout")
+logging.error("starting")
+os.write(1, b"[]\\n")
+sys.stdout = os.fdopen(sys.stdout.fileno(), "w", 1, encoding="utf-8")
+print("olá")
+"""
 
 IN_PYTHON = {
     "uuid": {"order.py": python_rule(WITH_ID, "import random, uuid\nrandom.seed(7)\nME = uuid.uuid4()")},
     "tick": {"order.py": python_rule(BATCHES)},
     "loop": {"order.py": "import os, subprocess, ordem\nos.system('id')\nsubprocess.run('id')\n" + OWN_LOOP},
+    "stdout": {"order.py": REOPENS_STDOUT + CHAIN},
+    "stdout of a loop": {"order.py": "import ordem\n" + REOPENS_STDOUT + OWN_LOOP},
     "thread": {"order.py": SLEEPER + CHAIN},
     "lib": {
         "order.py": STARTS_ANEW + CHAIN.replace("import ordem", "from lib import ordem"),
