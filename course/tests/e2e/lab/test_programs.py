@@ -95,7 +95,76 @@ SHORT = {
     "short only the first": lazy_short("writes == 1"),
     "follower that forwards once": lazy_short("writes == 1", "parte4", LEADER, FORWARDING),
 }
-PROGRAMS = TEXTBOOK | OTHER_RULES | SHORT
+
+
+# ---- habits that a release once mistook for faults, each beside the program that most resembles it ----
+
+
+def on_libuv_timer(body):
+    return [
+        ("/* ---- the rule ---- */", f"static cJSON *box; static void on_timer(uv_timer_t *t) {{ {body} }}"),
+        (
+            "keyboard_open(submit);",
+            """static uv_timer_t timer; uv_timer_init(uv_default_loop(), &timer);
+            uv_timer_start(&timer, on_timer, 200, 200); box = cJSON_CreateArray(); keyboard_open(submit);""",
+        ),
+    ]
+
+
+HEARTBEAT = on_libuv_timer('cJSON *m = control_new("alive"); broker_broadcast(m); cJSON_Delete(m);')
+LATE_SEND = [
+    ("broker_send(INBOX, command);", "cJSON_AddItemToArray(box, cJSON_Duplicate(command, true));"),
+    *on_libuv_timer("while (box->child) broker_send(INBOX, cJSON_DetachItemFromArray(box, 0));"),
+]
+SUBMIT = "static void submit(cJSON *command)\n{"
+NEW_COMMAND = 'command_new(node_name(), command_string(command, "key"), command_string(command, "value"))'
+OWN_ID = [(SUBMIT, f"{SUBMIT} command = {NEW_COMMAND};")]
+SENDS_GET = [
+    (
+        SUBMIT,
+        SUBMIT
+        + """cJSON *get = command_new(node_name(), "x", "");
+        cJSON_ReplaceItemInObject(get, "command_type", cJSON_CreateString("GET"));
+        broker_send("kv4_reads", get);""",
+    ),
+    ("keyboard_open(sequence);", 'broker_consume("kv4_reads", sequence); keyboard_open(sequence);'),
+]
+READS_AND_FORWARDS = [*SENDS_GET, *FORWARDING]
+TICK_AS_HELPER = [
+    ("self.sent += 1", "self.tick()"),
+    ("    def is_due", "    def tick(self, steps=1):\n        self.sent += steps\n\n    def is_due"),
+]
+LOGS_TO_STDOUT = (
+    "import logging\nlogging.basicConfig(filename='/dev/stdout')\nlogging.error('[]')\nimport ordem"
+)
+
+
+def tick_as_timer(time, sending):
+    """The rule also calls its timer itself, without a time."""
+    body = f"def tick(self, {time}=0):\n        batch, self.waiting = self.waiting, []\n        {sending}\n\n"
+    edits = [
+        ("def tick(self, now_ms):", body + "    def unused(self, now_ms):"),
+        ("self.waiting.append(command)", "self.waiting.append(command)\n        FLUSH"),
+        ("FLUSH", "return self.tick() if len(self.waiting) == 3 else None"),
+    ]
+    return Program("parte2", RULES / "batches.py", "✓✓✓✓✓", edits)
+
+
+BATCH = "[ordem.send(each, to=self.first) for each in batch]"
+LOOKALIKES = {
+    "heartbeat": Program("parte3", SEQUENCER, "✓✓✓✓✓", HEARTBEAT),
+    "heartbeat, every second": lazy_short("writes % 2 == 1", edits=HEARTBEAT),
+    "sends from a libuv timer": Program("parte3", SEQUENCER, "✓✓✓✓✓", LATE_SEND),
+    "own ids": Program("parte3", SEQUENCER, "✓✓✓✓✓", OWN_ID),
+    "own ids, every second": lazy_short("writes % 2 == 1", edits=OWN_ID),
+    "follower that reads": Program("parte4", LEADER, "✓✓✓✓✓", SENDS_GET),
+    "follower that reads, and forwards once": lazy_short("writes == 1", "parte4", LEADER, READS_AND_FORWARDS),
+    "tick as a helper": Program("parte2", RULES / "causal.py", "✓✓✓✗✗", TICK_AS_HELPER),
+    "tick that yields": tick_as_timer("ms", f"yield from {BATCH}"),
+    "tick that returns": tick_as_timer("now", f"return {BATCH}"),
+    "logs to stdout": Program("parte2", EXAMPLES / "chain.py", "✓✓✓✓✓", [("import ordem", LOGS_TO_STDOUT)]),
+}
+PROGRAMS = TEXTBOOK | OTHER_RULES | SHORT | LOOKALIKES
 
 
 # ---- the commands ----
@@ -219,6 +288,10 @@ def long_the_slow_and_the_lazy_rules():
 
 def long_the_short_programs():
     check(SHORT, in_try, in_run_and_compare, in_play, in_demo)
+
+
+def long_the_habits_and_their_lookalikes():
+    check(LOOKALIKES, in_try, in_run_and_compare)
 
 
 def long_the_demo_gives_each_textbook_rule_its_row_of_the_page():
