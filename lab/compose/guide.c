@@ -9,6 +9,7 @@
 #include "lab/run/run_host.h"
 
 #include <getopt.h>
+#include <sys/param.h>
 
 #define EXIT_NOT_STARTED 2
 
@@ -187,11 +188,16 @@ static void print_new_leader(struct guide *guide)
  * preserves the log while all members are down. */
 static void follow_group(struct guide *guide)
 {
+    int64_t demo_us = 0; /* the demo restores the network after its last write, and the members log that */
+
     while (turn(guide)) {
-        if (is_quiet_since(guide, guide->readiness.printed_us)) {
+        if (group_folder_is_running(guide->folder, "demo")) {
+            demo_us = clock_wall_us();
+        }
+        if (is_quiet_since(guide, MAX(demo_us, guide->readiness.printed_us))) {
             print_new_leader(guide);
         }
-        if (is_quiet_since(guide, guide->values.changed_us)) {
+        if (is_quiet_since(guide, MAX(demo_us, guide->values.changed_us))) {
             print_values(guide);
         }
     }

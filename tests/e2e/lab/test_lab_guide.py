@@ -249,6 +249,17 @@ def test_the_guide_is_silent_until_a_second_has_passed_without_a_write():
         assert "early" not in guide.text()
 
 
+def test_the_guide_is_silent_until_the_demo_has_ended():
+    with played() as guide:
+        guide.start("demo")
+        guide.deliver("x", "early")
+        time.sleep(0.5)  # part of the scenario: the guide reads that line
+        guide.deliver("x", "1", "1", "1")
+        guide.stop("demo")
+        guide.ends_with("✓ the replicas agree on this key now")
+        assert "early" not in guide.text()
+
+
 def test_keys_and_values_stay_text_and_are_compared_in_full():
     with played() as guide:
         guide.deliver("é" * 100, *("%s\x1b[2J\n" + "ã" * 500 + end for end in "aab"))
