@@ -151,7 +151,13 @@ static const char *read_url(struct amqp_url *url, struct text text)
         return N_("it does not start with amqp:// or amqps://");
     }
     url->port = url->tls ? 5671 : 5672;
-    if (find(rest, '?') != NULL || find(rest, '#') != NULL) {
+    const char *last_at = find_last(rest, '@');
+    bool is_in_login = last_at != NULL && find(before(rest, last_at), '?') != NULL;
+    if (is_in_login || find(rest, '#') != NULL) {
+        /* xgettext:no-c-format */
+        return N_("in a user name, a password or a virtual host, # is written %23 and ? %3F");
+    }
+    if (find(rest, '?') != NULL) {
         return N_("options after ? are not supported (use variables such as AMQP_HEARTBEAT)");
     }
     struct text place = cut(rest, '/', &path);
