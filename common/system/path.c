@@ -36,3 +36,29 @@ char *path_folder(char folder[PATH_MAX], const char *path)
     }
     return path_format(folder, "%.*s", slash > path ? (int)(slash - path) : 1, path);
 }
+
+#ifdef _WIN32
+/* Both cmd and PowerShell know double quotes, and no file name on Windows contains one. */
+void argument_quote(const char *argument, struct buffer *out)
+{
+    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t'$`&;,|<>(){}#@^") == NULL;
+
+    buffer_add_format(out, is_plain ? "%s" : "\"%s\"", argument);
+}
+#else
+void argument_quote(const char *argument, struct buffer *out)
+{
+    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") == NULL;
+    const char *quote = is_plain ? "" : "'";
+
+    buffer_add_string(out, quote);
+    for (const char *at = argument; *at != '\0'; at++) {
+        if (*at == '\'') {
+            buffer_add_string(out, "'\\''");
+        } else {
+            buffer_add_char(out, *at);
+        }
+    }
+    buffer_add_string(out, quote);
+}
+#endif

@@ -2,6 +2,8 @@
 #ifndef ORDEM_PATH_H
 #define ORDEM_PATH_H
 
+#include "common/base/buffer.h"
+
 #include <limits.h>
 
 #ifndef PATH_MAX /* ISO C does not define it */
@@ -21,5 +23,8 @@ const char *path_name(const char *path);
 /* The part before the last slash; "." if the path has none. It lives until the end of the enclosing block. */
 #define FOLDER_OF(path) path_folder((char[PATH_MAX]){0}, path)
 char *path_folder(char folder[PATH_MAX], const char *path);
+
+/* Appends one argument as a user must type it into a shell: in quotes, if it needs them. */
+void argument_quote(const char *argument, struct buffer *out);
 
 #endif

@@ -4,7 +4,9 @@
 #include "common/base/text.h"
 #include "common/base/version.h"
 #include "common/base/words.h"
+#include "common/system/path.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -47,6 +49,20 @@ void program_start(void)
     open_closed_streams();
     expand_defaults();
     words_open();
+}
+
+const char *program_command(void)
+{
+    static struct buffer quoted;
+
+    /* A name without a slash is in PATH, or is the whole command that starts a container. */
+    if (strchr(program_invocation_name, '/') == NULL) {
+        return program_invocation_name;
+    }
+    if (quoted.length == 0) {
+        argument_quote(program_invocation_name, &quoted);
+    }
+    return buffer_string(&quoted);
 }
 
 bool program_is_help(const char *argument)

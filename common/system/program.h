@@ -7,6 +7,9 @@
 /* Repairs closed standard streams and unexpanded variables, and selects the user's language. */
 void program_start(void);
 
+/* This program as a suggested command begins: as the user typed it, and in quotes if its path needs them. */
+const char *program_command(void);
+
 /* True for -h and --help. */
 bool program_is_help(const char *argument);
 

@@ -1,6 +1,7 @@
 #include "common/system/stray_input.h"
 
 #include "common/base/words.h"
+#include "common/system/program.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -27,6 +28,6 @@ void stray_input_answer(const char *arguments)
         fprintf(stderr,
                 _("This process takes no typed commands; Ctrl-C stops it. In another terminal, run:\n"
                   "  %s %s\n"),
-                program_invocation_name, arguments);
+                program_command(), arguments);
     }
 }

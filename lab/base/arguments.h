@@ -2,6 +2,7 @@
 #ifndef ORDEM_ARGUMENTS_H
 #define ORDEM_ARGUMENTS_H
 
+#include "common/system/path.h"
 #include "lab/base/subprocess.h"
 
 struct arguments {
@@ -11,9 +12,6 @@ struct arguments {
 
 /* Appends copies of a list that ends with NULL. `more` may be NULL. */
 void arguments_add(struct arguments *list, const char *const *more);
-
-/* Appends one argument as a user must type it into a shell: in quotes, if it needs them. */
-void argument_quote(const char *argument, struct buffer *out);
 
 void arguments_free(struct arguments *list);
 

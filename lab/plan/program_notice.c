@@ -2,6 +2,7 @@
 
 #include "common/base/words.h"
 #include "common/system/file.h"
+#include "common/system/program.h"
 #include "lab/base/arguments.h"
 #include "lab/plan/run_programs.h"
 #include "lab/plan/short_program.h"
@@ -130,7 +131,7 @@ static void warn_of_short_program(const struct program_use *use)
     if (use->takes_short) {
         add_command_line(&command);
     } else {
-        buffer_add_format(&command, "%s play %s ", program_invocation_name, part_plan_program(use->plan));
+        buffer_add_format(&command, "%s play %s ", program_command(), part_plan_program(use->plan));
     }
     buffer_add_string(&command, "--short");
     fprintf(stderr, _("lab: this is the full program, and not %s/short.c. For that:\n     %s\n"),

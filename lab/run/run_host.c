@@ -132,7 +132,7 @@ void run_host_close(struct run_host *host)
     uv_close((uv_handle_t *)&host->turn, NULL);
     if (host->lease.connection > 0 && host->lease.started_keeper && isatty(STDERR_FILENO)) {
         fprintf(stderr, _("RabbitMQ stays up for the next run. To stop it: %s broker --stop\n"),
-                program_invocation_name);
+                program_command());
     }
     keeper_lease_close(&host->lease);
     broker_stop(&host->broker);

@@ -3,6 +3,7 @@
 
 #include "common/config.h"
 #include "common/system/file.h"
+#include "common/system/path.h"
 #include "lab/base/program_image.h"
 #include "lab/base/wrap.h"
 
@@ -110,8 +111,10 @@ static void print_violation(const struct cluster_search *search, unsigned proper
 
     cluster_print_smallest(search, property, _(about->title), legend, STRING_OF("--again %s", about->name));
     if (cluster_scene_obstacle(search, property) == NULL) {
-        printf(_("  Scene:     %s live %s\n"), program_lab_for_live(lab),
-               cluster_saved_path(search, about->name, ".scene"));
+        struct buffer scene = {0};
+        argument_quote(cluster_saved_path(search, about->name, ".scene"), &scene);
+        printf(_("  Scene:     %s live %s\n"), program_lab_for_live(lab), buffer_string(&scene));
+        buffer_free(&scene);
     } else {
         printf(_("  No scene:  %s\n"), cluster_scene_obstacle(search, property));
     }
