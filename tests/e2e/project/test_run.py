@@ -13,6 +13,7 @@ from pathlib import Path
 
 from ordem import HAS_COURSE, LIMIT, ROOT, SUPPORT, TEST_FOLDERS, alive, wait_until
 from tap import main
+from terminal import Terminal
 
 HEAD = f"""#!{sys.executable}
 import os, signal, socket, subprocess, sys, threading
@@ -294,6 +295,22 @@ def test_the_last_lines_name_the_five_most_expensive_tests():
     dear = f"def test_dear(): subprocess.run([sys.executable, '-c', '{work}'])\n"
     lines = run({"costs.py": cheap + dear})[1]
     assert "most expensive" in lines[-7] and lines[-6].endswith(" costs.py: dear"), lines
+
+
+def test_a_terminal_gets_only_the_failures_and_the_sum():
+    def screen(**settings):
+        settings |= {"BUILD": folder, "ORDEM_TESTS": "", "ORDEM_LONG": ""}
+        with Terminal(80, 24, f"{ROOT}/tests/run", f"{folder}/good", f"{folder}/bad", **settings) as terminal:
+            terminal.wait()
+            return [line for line in terminal.all() if line and not line.startswith("Pane is dead")]
+
+    with tempfile.TemporaryDirectory(prefix="ordem-run-test-") as folder:
+        programs = {"good": "#!/bin/sh\necho ok 1 - a\n", "bad": "#!/bin/sh\necho not ok 1 - b; echo why\n"}
+        start(folder, programs).communicate(timeout=LIMIT)
+        lines = screen(V="")
+        assert lines[:3] == ["# bad", "not ok 1 - b", "why"]
+        assert lines[4:] == ["failed: bad: b", "1 passed, 1 failed"]
+        assert "# good" in screen(V="1")
 
 
 def test_a_test_with_the_mark_alone_starts_after_the_others_have_ended():
