@@ -36,17 +36,18 @@ edit_groups := build run test
 all_groups := $(edit_groups) languages browser
 
 ##@ Testing
-.PHONY: tested-programs test-programs test test-quick test-plain test-sample test-long
+.PHONY: tested-programs test-programs test-quick test-plain test-sample test-long
 .PHONY: sim test-docker test-seeds fuzz bench
 tested-programs: $(programs) $(group_lab) $(tool_programs) $(try_libraries)
 tested-programs: $(try_parts:%=$(OUT)/%-program) # or else two tests might build one at the same time
 test-programs test test-quick test-plain test-sample test-long test-seeds: tested-programs
-test-programs test test-quick: $(c_tests)
+test-programs test-quick: $(c_tests)
 test-programs: setup_groups = $(edit_groups)
 test-quick test-plain test-sample test-long test-seeds: setup_groups = $(all_groups)
 
 test: setup_groups = $(if $(and $(ONLY),$(call selected,$(script_tests))),$(all_groups),$(edit_groups))
-test: ## the tests for an edit; ONLY=text selects any quick test
+test: | ready ## the tests for an edit; ONLY=text selects any quick test
+	@$(progress) $(MAKE) --no-print-directory test-programs setup_groups=
 	@$(call run_suite,$(if $(ONLY),quick,edit))
 
 test-quick: ## all quick tests, also those with a browser or a JDK

@@ -15,6 +15,7 @@ from tap import main
 MOVED = {
     "docs/scenes/1-two-writers.scene": "scenes/1-two-writers.scene",
     "docs/languages/sequencer.py": "examples/languages/sequencer.py",
+    "parte5-chat/rules/renames.sed": "common/legacy/renames.sed",
 }
 IN_THE_COURSE = {
     "scenes/bully.scene": "course/scenes/bully.scene",
@@ -37,10 +38,10 @@ if HAS_COURSE:
 
 def fill(folder):
     """Gives the folder the moved files and the script, and returns the script."""
-    for name in (*MOVED.values(), "tools/old-paths"):
+    for name in (*MOVED.values(), "common/legacy/old_paths.sh"):
         Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(Path(ROOT, name), Path(folder, name))
-    return Path(folder, "tools/old-paths")
+    return Path(folder, "common/legacy/old_paths.sh")
 
 
 def assert_linked(folder):
@@ -60,7 +61,7 @@ def test_an_upgraded_clone_gets_links_beside_its_own_files_and_can_be_moved():
         (scenes / "programs/__pycache__").mkdir(parents=True)
         (scenes / "mine.scene").write_text("title Mine\n")
         for _ in range(2):
-            subprocess.run([script], check=True)
+            subprocess.run(["sh", script], check=True)
         assert sorted(os.listdir(scenes)) == sorted({*os.listdir(clone / "scenes"), "mine.scene", "programs"})
         assert_linked(clone.rename(Path(folder, "moved")))
 
@@ -68,16 +69,16 @@ def test_an_upgraded_clone_gets_links_beside_its_own_files_and_can_be_moved():
 def test_no_link_remains_after_the_course_is_deleted():
     with tempfile.TemporaryDirectory() as folder:
         script = fill(folder)
-        subprocess.run([script], check=True)
+        subprocess.run(["sh", script], check=True)
         for name in "course", "exercises":
             shutil.rmtree(Path(folder, name), ignore_errors=True)
-        subprocess.run([script], check=True)
+        subprocess.run(["sh", script], check=True)
         assert [path for path in Path(folder).rglob("*") if not path.exists()] == []
 
 
 def test_an_installation_gets_copies():
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run([fill(folder), "--copy", folder], check=True)
+        subprocess.run(["sh", fill(folder), "--copy", folder], check=True)
         assert not any(path.is_symlink() for path in Path(folder).rglob("*"))
         for old, new in MOVED.items():
             assert Path(folder, old).read_bytes() == Path(ROOT, new).read_bytes(), old

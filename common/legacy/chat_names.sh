@@ -1,27 +1,19 @@
 #!/bin/sh
-# Lets a student's rule of a version up to 1.10 compile with today's headers. `make`, `lab try` and `lab live` use it.
+# Writes a copy of a chat's rule of a version up to 1.10, with today's names. compile.sh uses it.
 #
-#     sh upgrade.sh FILE COPY [COMPILER_OPTION...]
+#     sh chat_names.sh FILE COPY COMPILER [OPTION...]
 #
-# It prints the path to compile: FILE, if that compiles as it is. Otherwise COPY, which gets today's names.
 # The compiler says to which struct each member belongs, so the student's variables and structs keep their names.
 set -eu
 export LC_ALL=C
 file=$1 copy=$2
 shift 2
-rules=${0%/*}
-set -- -std=c11 -D_GNU_SOURCE -fsyntax-only "$@" -iquote "$(dirname "$file")" -iquote "$rules" \
-    -I "$rules/../.." -I "$rules/../../build/include" -x c
 
-if ${CC:-cc} -Werror=implicit-function-declaration -Werror=incompatible-pointer-types "$@" "$file" 2>/dev/null; then
-    printf '%s\n' "$file"
-    exit
-fi
 edit() { sed -E -i "$1" "$copy"; }
 
 # ---- types, constants and functions ----
 
-{ printf '#line 1 "%s"\n' "$file" && cat "$file"; } >"$copy"
+{ printf '#line 1 "%s"\n' "$(printf %s "$file" | sed 's/["\?]/\\&/g')" && cat "$file"; } >"$copy"
 edit '1b
     s/\breplication_note(_type)?\b/replication_message\1/g
     s/\b(struct|enum)\s+notice(_type)?\b/\1 coordination_message\2/g
@@ -83,7 +75,7 @@ printf '%s\n' "$by_type" "$numbered" >"$copy"
 
 # Turns the errors of GCC or Clang into commands of sed, such as s/note__use7/replication_action@note/.
 find_structs() {
-    ${CC:-cc} -w "$@" "$copy" 2>&1 | sed -E -n "/error: /!d
+    "$@" -fsyntax-only -fdiagnostics-color=never -w "$copy" 2>&1 | sed -E -n "/error: /!d
         s/.*struct (\w+)'[^']*'((\w+)__use[0-9]+)'.*/s|\\\\b\2\\\\b|\1@\3|/p; t
         s/.*'((\w+)__use[0-9]+)'.*struct (\w+)'.*/s|\\\\b\1\\\\b|\3@\2|/p; t
         s/.*'((\w+)__use[0-9]+)'.*/s|\\\\b\1\\\\b|\2|/p"
@@ -105,4 +97,3 @@ edit 's/__use[0-9]+\b//g'
 if $is_takeover; then
     edit 's/\breplication_member\b/log_end/g; s/\bas_primary\.members\b/as_candidate.logs/g'
 fi
-printf '%s\n' "$copy"

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Provides the paths at which earlier versions kept scenes, examples, rules and solutions.
 #
-#   tools/old-paths                   as links in this clone; `make lab` and the service `lab` call this
-#   tools/old-paths --copy FOLDER     as copies in an installation, because dpkg never replaces a folder by a link
+#   sh old_paths.sh                   as links in this clone; `make lab` and the service `lab` call this
+#   sh old_paths.sh --copy FOLDER     as copies in an installation, because dpkg never replaces a folder by a link
 #
 # The links are not in Git, because Git for Windows would check each out as a text file.
 set -eu
@@ -12,7 +12,7 @@ if [ "${1:-}" = --copy ]; then
     cd "$2"
 else
     create='ln -sr'
-    cd "$(dirname "$0")/.."
+    cd "$(dirname "$0")/../.."
 fi
 
 # provide FILE OLD_PATH. After an upgrade, an old folder remains if it holds a user's files or __pycache__.
@@ -32,6 +32,9 @@ provide() {
         $create -T "$1" "$2"
     fi
 }
+
+# Up to 1.12.0.
+provide common/legacy/renames.sed parte5-chat/rules/renames.sed
 
 # Up to 1.5.0.
 for scene in course/scenes/*.scene; do
