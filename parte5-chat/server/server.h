@@ -1,7 +1,9 @@
 /* A chat server: connects the rules (chat.c, replication.c, and bully.c or lease.c) to sockets and a disk.
  *
  *     server.c           carries out the rules' actions; commits; start and stop
- *     server_clients.c   reads and writes
+ *     server_clients.c   chooses what happens to a client's request
+ *     server_reads.c     answers a read
+ *     server_writes.c    submits a write, and acknowledges it
  *     server_accounts.c  passwords and tokens
  *     server_broker.c    the connection to the broker
  *     server_clocks.c    the server's clock and the Berkeley rounds
@@ -210,6 +212,33 @@ void server_drop_outgoing(struct server *server);
 /* Handles a request: the last frame, after its envelope. `forwarded`: it came through a backup. */
 void server_hear_client(struct server *server, const struct text *frames, size_t count, bool forwarded);
 
+/* Returns the id by which a retry is recognised: the client's, or else that of the broker's ticket. Without
+ * both, returns a new one. */
+struct uuid client_request_id(const struct client_request *request);
+
+/* Returns true if this server may accept writes now. */
+bool server_leads(const struct server *server);
+
+/* Returns true if the request has an id, and a change with that id is in the chat. */
+bool server_has_applied(const struct server *server, struct text request_id);
+
+/* Each of these ends the handling of a request. */
+void server_reply(struct server *server, const struct client_request *request, struct chat_message *answer);
+void server_forward_or_refuse(struct server *server, const struct client_request *request);
+void server_refuse(struct server *server, const struct client_request *request, const char *why);
+
+/* ---- server_reads.c ---- */
+
+/* Returns true if this backup has every acknowledged change that the read could return. */
+bool server_backup_can_answer(const struct server *server, const struct chat_message *read);
+
+void server_answer_read(struct server *server, const struct client_request *request);
+
+/* ---- server_writes.c ---- */
+
+/* Starts a write, or refuses it. Only the leader may call this. */
+void server_submit_write(struct server *server, const struct client_request *request, struct change change);
+
 /* Acknowledges a committed change, if a client waits for it. */
 void server_answer_write(struct server *server, struct change *change);
 
@@ -218,18 +247,6 @@ void server_forget_pending_writes(struct server *server, bool all);
 
 /* Forgets all pending writes, and refuses those that are not in the chat. */
 void server_refuse_pending_writes(struct server *server, const char *why);
-
-/* Returns the id by which a retry is recognised: the client's, or else that of the broker's ticket. Without
- * both, returns a new one. */
-struct uuid client_request_id(const struct client_request *request);
-
-/* Returns true if this server may accept writes now. */
-bool server_leads(const struct server *server);
-
-/* Each of these ends the handling of a request. Only the leader may submit a write. */
-void server_submit_write(struct server *server, const struct client_request *request, struct change change);
-void server_forward_or_refuse(struct server *server, const struct client_request *request);
-void server_refuse(struct server *server, const struct client_request *request, const char *why);
 
 /* ---- server_accounts.c ---- */
 
