@@ -4,8 +4,9 @@
 
 #include "lab/plan/part_plan.h"
 
-#define SHORT_STUCK_SIGNAL  SIGPROF    /* ends a process that hangs in a loop or a call */
-#define SHORT_PART_VARIABLE "LAB_PART" /* the field `part` of a process's first log line */
+#define SHORT_STUCK_SIGNAL    SIGPROF               /* ends a process that hangs in a loop or a call */
+#define SHORT_PART_VARIABLE   "LAB_PART"            /* the field `part` of a process's first log line */
+#define SHORT_BROKER_VARIABLE "LAB_PART_HAS_BROKER" /* "true" or "false" */
 
 /* The receiver_id of a datagram, in a part whose messages usually go through the broker. */
 #define SHORT_MULTICAST_RECEIVER "(multicast)"
