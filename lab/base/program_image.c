@@ -33,6 +33,12 @@ const char *program_lab_for_runs(const char *usual)
     return program_is_in_part_image() ? variable_or("ORDEM_IMAGE", usual) : usual;
 }
 
+/* tools/lab-in-container sets this variable for a command, but not for its shell. */
+bool program_runs_through_compose(void)
+{
+    return variable_or("ORDEM_LAB_FOR_LIVE", NULL) != NULL;
+}
+
 bool program_is_in_part_image(void)
 {
     return variable_or("LAB_SOURCES", NULL) != NULL;

@@ -17,6 +17,9 @@ const char *program_lab_for_live(const char *usual);
 /* The same for the word "run". The lab of a part's image (LAB_SOURCES) lacks that command. */
 const char *program_lab_for_runs(const char *usual);
 
+/* True if the user has started the lab with `docker compose run`, and not from a shell. */
+bool program_runs_through_compose(void);
+
 /* True in a part's image. A command that the lab suggests there needs one of the large images. */
 bool program_is_in_part_image(void);
 
