@@ -40,6 +40,7 @@ struct containers {
     /* Private. */
 
     struct writer writers[RACE_WRITES];
+    char accounts[16]; /* the ACCOUNTS that the chat's servers have logged, or "" */
 };
 
 /* Waits until the members that run are ready, and adds them to the race. */

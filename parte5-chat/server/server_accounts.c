@@ -254,6 +254,10 @@ void server_open_accounts(struct server *server, const char *folder)
     struct error error;
 
     accounts.token_s = 3600 * process_read_int(process, "TOKEN_HOURS", 1, 24 * 366, 8);
+    if (log_begin(&process->log, LOG_DEBUG, "accounts")) { /* the demo's clients need the same setting */
+        log_string(&process->log, "accounts", kinds[has_passwords]);
+        log_end(&process->log);
+    }
     if (has_passwords) {
         server->accounts = &accounts;
         process_require(process, passwords_open(&accounts.passwords, &process->runtime.loop, &error), &error);
