@@ -66,23 +66,26 @@ static void request_page(struct store_backup *backup, uint32_t learner)
     }
 }
 
-void store_backup_take_page(struct store_backup *backup, const struct peer_reply *reply)
+/* Returns false if the update cannot go on. */
+static bool add_page(struct store_backup *backup, const struct json_object *page)
 {
-    struct json_object page = {0};
-    struct error error;
     bool is_first = backup->snapshot.whole;
-    bool arrived = reply->status == HTTP_OK && field_read_batch(&page, reply->body, &error) == 0;
-    bool fits = arrived && snapshot_take_page(&backup->snapshot, &page, &error) == 0;
+    struct error error;
 
-    json_object_free(&page);
-    if (arrived && !fits) {
-        /* The backup may be too old to continue, so the next request starts afresh. */
-        snapshot_free(&backup->snapshot);
+    if (snapshot_take_page(&backup->snapshot, page, &error) == 0) {
+        return true;
     }
-    if (!arrived || (!fits && !is_first)) {
-        abandon_update(backup);
-    } else if (!backup->snapshot.whole) {
-        request_page(backup, reply->peer->number);
+    /* If the first page does not fit, the backup may be too old to continue. The update then starts afresh.
+     */
+    snapshot_free(&backup->snapshot);
+    return is_first;
+}
+
+/* Requests the next page, or saves the snapshot after the last. */
+static void continue_update(struct store_backup *backup, uint32_t learner)
+{
+    if (!backup->snapshot.whole) {
+        request_page(backup, learner);
     } else if (backup->snapshot.instance <= backup->disk.instance) {
         /* The learner has lost its disk meanwhile. */
         backup->snapshot.whole = false;
@@ -92,6 +95,20 @@ void store_backup_take_page(struct store_backup *backup, const struct peer_reply
         learner_disk_save(&backup->disk, backup->snapshot.instance, &backup->snapshot.state,
                           &backup->snapshot.sessions, false);
     }
+}
+
+void store_backup_take_page(struct store_backup *backup, const struct peer_reply *reply)
+{
+    struct json_object page = {0};
+    struct error error;
+    bool has_arrived = reply->status == HTTP_OK && field_read_batch(&page, reply->body, &error) == 0;
+
+    if (has_arrived && add_page(backup, &page)) {
+        continue_update(backup, reply->peer->number);
+    } else {
+        abandon_update(backup);
+    }
+    json_object_free(&page);
 }
 
 /* ---- requests of learners ---- */
