@@ -89,7 +89,7 @@ test_programs := $(unit_tests) $(sim_tests) $(tool_programs) $(bench_programs)
 
 # The lab's library contains the chat's rules. Tests of the chat also need its disk, and the others need the
 # rules of Paxos. Both define store_commit, so no test links both.
-paxos_sources := $(wildcard paxos/rules/*.c paxos/wire/*.c) paxos/process/log_book.c
+paxos_sources := $(wildcard paxos/rules/*.c paxos/wire/*.c) paxos/process/log_book.c paxos/client/latencies.c
 chat_disk_sources := $(wildcard parte5-chat/disk/*.c) parte5-chat/process/members.c
 chat_tests := $(filter $(OUT)/tests/unit/parte5-chat/% %/make_history,$(test_programs))
 $(chat_tests): $(call objects,$(chat_disk_sources))

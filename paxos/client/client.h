@@ -7,11 +7,11 @@
 #include "common/net/http/http_cluster.h"
 #include "common/system/clock.h"
 #include "common/term/command_prompt.h"
+#include "paxos/client/latencies.h"
 #include "paxos/process/process.h"
 #include "paxos/wire/client_history.h"
 #include "paxos/wire/client_request.h"
 #include "paxos/wire/command_json.h"
-#include "paxos/wire/latencies.h"
 
 #define FORWARDED_MAX 64 /* forwarded requests under way */
 

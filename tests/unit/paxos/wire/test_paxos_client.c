@@ -2,8 +2,8 @@
 #include "paxos/wire/client_request.h"
 
 #include "common/net/http/http_cluster.h"
+#include "paxos/client/latencies.h"
 #include "paxos/wire/client_history.h"
-#include "paxos/wire/latencies.h"
 #include "tests/unit/unit.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "paxos/wire/latencies.h"
+#include "paxos/client/latencies.h"
 
 #include <stddef.h>
 
