@@ -171,7 +171,8 @@ static void check_ends(struct history *history)
 
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
-        /* Excerpts of the original programs' logs are common, and their counters show what is missing. */
+        /* Skip the original programs. Their logs are often excerpts, and their counters show which deliveries
+         * are missing. */
         if (process->role == ROLE_REPLICA && process->format != RECORD_ORIGINAL) {
             has_start[process->format] |= process->starts > 0;
             has_stop[process->format] |= process->stopped;
@@ -246,7 +247,8 @@ static bool recognize_chat(struct history *history)
     return has_unknown_server;
 }
 
-/* After its first rotation, a log is still whole: both files remain. */
+/* True if the start line of some life is gone. A rotation alone does not prove that: after the first one,
+ * both files remain. */
 static bool has_lost_start(const struct history *history)
 {
     for (size_t i = 0; i < history->life_count; i++) {

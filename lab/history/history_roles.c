@@ -178,7 +178,8 @@ void history_find_roles(struct history *history)
     }
 }
 
-/* Without a stop line, a log without deliveries does not prove that its replica's store stayed empty. */
+/* Leaves out each replica that logged neither a delivery nor a stop. Such a log does not prove that the store
+ * stayed empty. */
 static void leave_out_stuck_replicas(struct history *history)
 {
     bool has_volume = false; /* on a shared volume, a chat server that never led delivers nothing */

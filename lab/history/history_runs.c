@@ -160,7 +160,8 @@ static size_t number_runs(struct grouping *grouping)
 
 /* ---- positions in the files ---- */
 
-/* A new run needs a restart. The lab never appends to old logs. */
+/* True if the logs may contain several runs: some process started again. The lab's own logs always contain
+ * one run. */
 static bool may_hold_several(const struct history *history)
 {
     bool again = false;

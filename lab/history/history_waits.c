@@ -115,7 +115,8 @@ static void read_log(struct receiver *receiver)
 
 /* ---- whether the command could still have been on its way ---- */
 
-/* The line from which on the command is known to have been on its way to all receivers. */
+/* Returns a line after which the command was on its way to all receivers. Prefers an arrival or a delivery to
+ * a send. */
 static const struct event *find_departure(const struct history *history, uint32_t number)
 {
     const struct command_record *command = &history->commands[number];
@@ -163,8 +164,9 @@ static bool was_overtaken(const struct receiver *receiver, const struct event *d
     return MAX(departure->wall_us, receiver->resumed_us) + margin_us < later->wall_us;
 }
 
-/* Returns true if the link may have gone down before the command's turn. That is its departure, or the last
- * delivery of the commands that were queued in front of it. A node can ask for a command once it is ready. */
+/* Returns true if the link may have gone down before it could carry the command. It could not before the
+ * command's departure, before `queue_us`, when the commands in front of it were delivered, or before the
+ * receiver was ready to ask for it. */
 static bool was_due_after(const struct receiver *receiver, const struct lost_link *link,
                           const struct event *departure, int64_t queue_us)
 {

@@ -44,7 +44,8 @@ static struct text text_before(struct text line, struct text name, size_t most)
 
 /* ---- the place of a node's name ---- */
 
-/* Lines have many other numbers, so a name that is a number needs more context. */
+/* How many characters in front of a name must match. A name that is a number needs more, because lines have
+ * many other numbers. */
 static size_t context_length(const struct name_place *place)
 {
     return place->is_number ? sizeof place->before - 1 : 1;

@@ -41,7 +41,8 @@ static const char *convert_string(struct buffer *json, const char *c, const char
     return c + 1;
 }
 
-/* A word that begins with a digit may be a number or a date, and so has more characters. */
+/* True if `c` belongs to the current word. A `numeric` word may be a number or a date, and so may contain
+ * punctuation. */
 static bool continues_word(char c, bool numeric)
 {
     bool is_of_number = c != '\0' && strchr(".:+-", c) != NULL;

@@ -124,7 +124,8 @@ static void decode_utf16(struct log_rewrite *log)
     buffer_free(&utf8);
 }
 
-/* Some editors end lines with a carriage return alone. */
+/* Replaces each carriage return by a line feed, for logs that an editor has saved with carriage returns
+ * alone. */
 static void end_lines(struct log_rewrite *log)
 {
     for (int c; (c = gzgetc(log->in)) != EOF;) {
