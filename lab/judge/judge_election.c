@@ -119,7 +119,8 @@ static bool ends_in_shutdown(const struct election *election)
     return some_left && some_stopped_soon;
 }
 
-/* Turns a violation into "unknown" if the election may not have ended. The finding keeps its story. */
+/* Turns a violation into "unknown" if the election may not have ended. The story becomes part of the
+ * reason. */
 static void doubt_unless_settled(const struct election *election, struct verdict *verdict)
 {
     const struct history *history = election->history;

@@ -279,8 +279,8 @@ static void explain_unwritten(struct verdict *verdict, const struct key_access *
     buffer_add_string(&verdict->story, _(", a value that no client had set by then"));
 }
 
-/* A failed search has no short proof. The evidence is the read and the last write that was answered before
- * it. */
+/* Explains a violation that only the search has found. It has no short proof, so this function cites the read
+ * and the last write that was answered before it. */
 static void explain_no_order(struct verdict *verdict, const struct key_history *key)
 {
     const struct key_access *read = wrong_read(key);

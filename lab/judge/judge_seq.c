@@ -50,8 +50,8 @@ bool deliveries_conflict(const struct history *history, uint32_t one, uint32_t o
             first->value != second->value);
 }
 
-/* Where only the seq identifies a command, the history has two commands with one number as variants of one.
- */
+/* Finds two commands that were delivered under one number. If only the seq identifies a command, the history
+ * has stored them as variants of one command. */
 static void check_contents(const struct history *history, struct verdict *verdict)
 {
     bool *is_counted = memory_new_zeroed(history->command_count, sizeof *is_counted);

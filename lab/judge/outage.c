@@ -11,8 +11,8 @@ static bool is_write(const struct history *history, const struct operation *oper
     return !command_only_reads(history, operation->command);
 }
 
-/* A node may acknowledge a write as soon as the broker has it. The write is served once a replica
- * applies it. */
+/* True if the request succeeded. A write must also have been applied by a replica, because a node may
+ * acknowledge it as soon as the broker has it. */
 static bool is_served(const struct judging *judging, const struct operation *operation)
 {
     const struct history *history = judging->history;
@@ -84,7 +84,8 @@ static const struct event *intervention_at(const struct history *history, size_t
     return &history->events[history->interventions[index].event];
 }
 
-/* The failure of an ordinary node affects only its own clients, as long as another node is up. */
+/* True if this intervention begins a fault that can stop the whole service. The failure of an ordinary node
+ * affects only its own clients, as long as another node is up. */
 static bool can_stop_service(const struct history *history, size_t index)
 {
     uint32_t target = history->interventions[index].process;
@@ -220,7 +221,7 @@ static void describe_faults(const struct history *history, const struct outage *
     }
 }
 
-/* Parte 1 has no requests. Its clients give up each command that has no send line. */
+/* Counts the clients' requests. Parte 1 has none, so there it counts the nodes' send lines. */
 static uint64_t count_sent(const struct history *history)
 {
     uint64_t sends = 0;

@@ -16,7 +16,7 @@ static void add_member_row(struct price *price, const char *title, int64_t messa
     }
 }
 
-/* A run without such clients gets no row. */
+/* Adds the row, unless the run has no such messages. */
 static void add_client_row(struct price *price, const char *title, int64_t messages)
 {
     assert(price->client_count < PRICE_ROWS_MAX);
@@ -40,7 +40,7 @@ static int64_t count_lines(const struct history *history, enum process_role role
     return count;
 }
 
-/* `receive` lines have the level debug. Logs without any do not show that nothing arrived. */
+/* Returns PRICE_UNLOGGED instead of 0, because nodes log `receive` only at the level debug. */
 static int64_t count_receipts(const struct history *history, enum process_role role)
 {
     int64_t count = count_lines(history, role, EVENT_RECEIVE);
@@ -73,7 +73,7 @@ static void count_direct(const struct history *history, struct price *price)
     }
 }
 
-/* A student's rule may send messages of its own, such as acknowledgements. */
+/* Adds rows for the messages without a command that a student's rule sends, such as acknowledgements. */
 static void count_rule_messages(const struct history *history, struct price *price)
 {
     int64_t sent = count_lines(history, ROLE_REPLICA, EVENT_RULE_SEND) +
@@ -178,7 +178,8 @@ static enum transport transport_of(const struct part_plan *plan)
     return plan->has_broker ? TRANSPORT_BROKER : TRANSPORT_DATAGRAMS;
 }
 
-/* A read that a node answers by itself is no command. A request that timed out has no answer. */
+/* Counts two messages for each request, or one if it timed out. Skips the reads that a node answered
+ * locally. */
 static int64_t count_requests_and_answers(const struct history *history)
 {
     int64_t count = 0;
