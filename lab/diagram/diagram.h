@@ -28,7 +28,7 @@ enum diagram_mark {
 
 struct diagram {
     size_t events_max; /* only the last events are drawn; 0 for as many as a browser can show */
-    bool is_failure;   /* the run breaks a guarantee, so the messages that never arrived recede */
+    bool is_failure;   /* the run breaks a guarantee, so messages that never arrived get less room */
 
     /* The other fields are private. The arrays and their texts are owned. */
     char **processes;

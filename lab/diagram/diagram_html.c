@@ -276,7 +276,7 @@ static void draw_arrow(struct drawing *drawing, size_t at)
     close_shape(drawing);
 }
 
-/* A thin line leads from an event to its label. It begins with the dot or the cross of a mark. */
+/* Draws the thin line from an event to its label. It begins with the dot or the cross of a mark. */
 static void draw_leader(struct drawing *drawing, size_t at)
 {
     const struct layout_event *placed = &drawing->layout.events[at];
@@ -566,8 +566,8 @@ void diagram_write_html(const struct diagram *diagram, const char *title, struct
     "body{font:16px system-ui,sans-serif;overflow-wrap:anywhere}"                                            \
     "body>p{white-space:pre-wrap}.verdict{color:#b02a05;font-weight:600}"
 
-/* The last rows show the failure. So a picture gets tighter rows, and then a smaller font, if it can fit on a
- * projector that way. */
+/* The failure is in the last rows, so a projector should show the whole picture. One that can fit gets
+ * tighter rows, and then a smaller font. */
 #define SCREEN_ROWS 40
 #define FITTING_STYLE                                                                                        \
     "@media screen and (min-width:60em){h2{font-size:1.25em}h2,body>p{margin:.4em 0}"                        \

@@ -308,7 +308,8 @@ static bool is_remark(const struct part *part)
     return part->name.length == 0 && is_enclosed(part->value, "(", ")");
 }
 
-/* A remark displaces no field, or two messages of one type would show different fields. */
+/* True if the shown parts fit into the label's columns. Remarks are not counted: otherwise two messages of
+ * one type would show different fields. */
 static bool fits(const struct writer *writer)
 {
     struct buffer scratch = {0};

@@ -158,7 +158,7 @@ void column_add_step(struct column *column, const struct history *history, uint3
     buffer_free(&step);
 }
 
-/* A copied state counts for the last command that it contains. */
+/* True if the step writes this key. For a copied state, the last command that it contains decides. */
 static bool is_about_key(const struct history *history, const struct event *step, const char *key)
 {
     uint32_t command = step->command;

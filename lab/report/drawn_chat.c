@@ -57,8 +57,8 @@ static struct batch carry(struct drawn_run *run, uint32_t command)
     return batch_since(run, run->carried_count - 1);
 }
 
-/* A client sends its request right after `invoke`. It logs the effect of an answer or of a publication right
- * after the receipt. */
+/* Finds the command of each message in a client's log. A client sends its request right after `invoke`. It
+ * logs the effect of an answer or of a publication right after the receipt. */
 static void trace_client(struct tracer *tracer, const struct process *client)
 {
     for (size_t i = 1; i < client->event_count; i++) {

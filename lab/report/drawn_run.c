@@ -104,7 +104,8 @@ static bool has_added_messages(const struct history *history)
     return false;
 }
 
-/* A message without a command belongs to the command that has caused it. */
+/* Returns the commands that the event `cause` is about. A message without a command is drawn as part of
+ * these. */
 static struct batch inherit_batch(struct drawn_run *run, uint32_t cause)
 {
     uint32_t command = run->history->events[cause].command;

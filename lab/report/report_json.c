@@ -41,7 +41,8 @@ static void add_verdict(cJSON *verdicts, const struct report *report, enum guara
     cJSON_AddBoolToObject(object, "so_far", verdict->so_far);
 }
 
-/* Keys and nodes can be the names of members, because the log reader accepts no NUL in them. */
+/* Adds KEY: {NODE: VALUE, …}. The names are safe as C strings, because the log reader accepts no NUL in
+ * them. */
 static void add_difference(cJSON *differences, const struct report *report,
                            const struct difference *difference)
 {

@@ -46,7 +46,7 @@ static bool shows_fault(const struct judgement *judgement, enum guarantee guaran
             return true;
         }
     }
-    /* No race loses or repeats a command. */
+    /* Without a race, these violations need a lost or repeated command, and so a fault. */
     return guarantee == GUARANTEE_CONVERGENCE || guarantee == GUARANTEE_DELIVERY ||
            guarantee == GUARANTEE_NO_DUPLICATES;
 }
@@ -261,11 +261,11 @@ static struct layout choose_layout(const struct page *page, size_t rows, struct 
                             .has_story = chosen != GUARANTEE_COUNT,
                             .footer = footer};
 
-    /* The point of a race in Parte 3 is that the replicas agree, and not its stale read. */
+    /* A race in Parte 3 should show that the replicas agree. Explain its stale read only if there is room. */
     if (layout.has_story && luck_needs_wait(page->report, chosen) && report_is_short_run(page->report)) {
         layout.has_story = count_rows(page, layout) <= rows;
     }
-    /* The whole table of a short run is worth more than the summary and the log lines. */
+    /* Keep the whole table if it fits without the summary and the log lines. */
     layout.has_brief_table = count_rows(page, layout) > rows;
     layout.brevity = SHOW_EVERYTHING;
     while (layout.brevity < OMIT_TABLE && count_rows(page, layout) > rows) {

@@ -456,7 +456,8 @@ void report_print_best_table(struct page *page, enum guarantee guarantee, bool i
     if (!is_brief && is_short && print_steps(page, COLUMN_ROWS_MAX)) {
         return;
     }
-    /* In a long run, the final values say more than two of many places. */
+    /* For the convergence of a long run, print the final values, because two of its many places explain
+     * little. */
     if (is_race && (is_short || guarantee == GUARANTEE_TOTAL)) {
         print_race(page, &verdicts[guarantee]);
     } else if (guarantee == GUARANTEE_CONVERGENCE) {

@@ -473,7 +473,8 @@ static void follow_hold(struct flights *flights, size_t at)
     flight->is_held = true;
 }
 
-/* The messages that a process holds end with it, unless a broker has them too. */
+/* Marks the messages that the killed process held as lost, except those that the broker will deliver
+ * again. */
 static void follow_kill(struct flights *flights, size_t at)
 {
     for (size_t i = 0; i < flights->count; i++) {
@@ -584,7 +585,8 @@ static bool follows_arrival(const struct traffic *traffic, size_t at)
     return false;
 }
 
-/* A primary of the chat logs its election and its new epoch alike. */
+/* True if the process leads before this event. A primary of the chat logs `elect` twice: for its election,
+ * and for its new epoch. */
 static bool already_leads(const struct traffic *traffic, size_t at)
 {
     for (size_t i = at; i-- > 0;) {
