@@ -31,7 +31,8 @@ const char *part_plan_folder(const struct part_plan *plan)
     return part_is_chat(plan) ? "parte5-chat" : "paxos";
 }
 
-/* A teacher's exercise may have a folder of the same name, such as ./paxos. */
+/* True if `path` names the part's folder, and not a teacher's exercise with the same name, such as
+ * ./paxos. */
 static bool is_folder_of(const struct part_plan *plan, const char *path)
 {
     struct text rest = text_of(path);

@@ -1,5 +1,5 @@
-/* A wait that a slow machine cannot use up. Its time counts less while many processes wait for a processor,
- * and not at all while the awaited processes cannot run. */
+/* Measures a wait so that a slow machine causes no timeout. Time counts less while many processes wait for a
+ * processor, and not at all while the awaited processes cannot run. */
 #ifndef ORDEM_PATIENCE_H
 #define ORDEM_PATIENCE_H
 

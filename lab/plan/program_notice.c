@@ -85,7 +85,8 @@ static bool warn_of_sources(const char *folders, const char *program, const char
     return source != NULL;
 }
 
-/* A program has all of its part's folder, but only some files of common/. */
+/* Compares the sources of the part's folder with its program. Those of common/ are compared with their
+ * objects, because a program links only some of them. */
 static bool warn_of_old_program(const struct part_plan *plan, const char *build)
 {
     const char *name = part_plan_program(plan);
@@ -108,7 +109,8 @@ static bool has_edited_short_program(const struct part_plan *plan)
                                   part_plan_program(plan));
 }
 
-/* getopt_long has changed the order of argv, but the kernel has the words as the user typed them. */
+/* Appends the command line as the user typed it. It comes from the kernel, because getopt_long has reordered
+ * argv. */
 static void add_command_line(struct buffer *command)
 {
     struct buffer words = {0};

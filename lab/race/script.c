@@ -19,8 +19,9 @@ static bool pass_write(struct race *race, const struct tally_replica *replica, e
 
 /* ---- two racing writes ---- */
 
-/* A part that numbers the writes must give the first the lower number. Elsewhere they overlap: a write that
- * RabbitMQ has confirmed is in all queues, and cannot be overtaken. */
+/* Starts both writes. In a part that numbers them, the second waits until the first is in transit, and so
+ * gets the higher number. In the other parts they start together, because a write that RabbitMQ has confirmed
+ * is in all queues and cannot be overtaken. */
 static bool start_two_writes(struct race *race)
 {
     const struct tally_replica *last = tally_last_replica(&race->tally);
@@ -98,8 +99,9 @@ static bool loses_only_at_last(const struct tally *tally, const char *sender, un
     return true;
 }
 
-/* A part's own rule sends one message for a write, so a suitable seed is enough. That adds the fewest lines
- * to the terminal of `docker compose up`. */
+/* Sends the third write with a seed under which the network loses it only at the last replica. That suffices
+ * for a part's own rule, which sends one message for a write, and it adds the fewest lines to the output of
+ * `docker compose up`. */
 static bool lose_next_message(struct race *race, const char *sender)
 {
     struct faults_file lossy = race_calm;
@@ -115,7 +117,8 @@ static bool lose_next_message(struct race *race, const char *sender)
     return true;
 }
 
-/* A user's rule may send any messages, so the lab holds them all, and picks the one with the write. */
+/* Holds all messages, and loses the one with the third write at the last replica. That also works for a
+ * user's rule, which may send any messages. */
 static bool lose_held_message(struct race *race)
 {
     const struct tally_replica *last = tally_last_replica(&race->tally);

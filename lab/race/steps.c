@@ -35,7 +35,8 @@ static void observe_rule(struct race *race, const struct json_object *line)
     }
     race->is_indirect |= keeps_command || json_object_text(line, "receiver_id").length > 0;
 
-    /* The original rules of parts 1 and 2 do none of this. */
+    /* A stamp, a forwarded command or a hold-back shows an edit: the original rules of parts 1 and 2 use
+     * none. */
     bool is_stamped = json_object_text(line, "stamp").length > 0;
     bool is_forwarded = json_object_text(line, "forwarder_id").length > 0;
     bool is_held = text_is(json_object_text(line, "event"), "hold");
@@ -145,7 +146,8 @@ bool race_await_held(struct race *race, const struct tally_replica *replica, str
     return true;
 }
 
-/* A leader sends all writes, so there one must overtake another to arrive first. */
+/* In Parte 4 and Paxos the leader sends all writes, so this one must overtake the earlier ones of its
+ * sender. */
 bool race_pass_write(struct race *race, const struct tally_replica *replica, struct race_set set)
 {
     if (!race_await_held(race, replica, set)) {

@@ -64,7 +64,8 @@ void story_add_finding(struct buffer *out, const struct story *story, enum findi
 
 /* ---- the cause of the order ---- */
 
-/* The user may have edited the program, so the logs show the cause, and the part's design does not. */
+/* These functions find the cause in the logs, and not in the part's design, because the user may have edited
+ * the program. */
 
 static bool has_key(const struct history *history, uint32_t command, const char *key)
 {
@@ -129,7 +130,8 @@ static bool is_held_back(const struct history *history, const char *key)
     return false;
 }
 
-/* A queue of RabbitMQ keeps the order of one publisher. */
+/* Says why the replicas got the writes in their orders. A queue of RabbitMQ keeps the order of one publisher,
+ * so with a broker the number of publishers decides. */
 static void describe_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
                            const char *key, const char *replica)
 {

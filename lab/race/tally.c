@@ -63,7 +63,8 @@ static unsigned find_next_write(const struct tally *tally, int64_t after)
     return next;
 }
 
-/* A copied store has the effect of all writes up to its seq, in the order of their seqs. */
+/* Applies all writes up to `installed_seq`, in their order, to a replica that has copied the store of
+ * another. */
 static void install(const struct tally *tally, struct tally_replica *replica, int64_t installed_seq)
 {
     unsigned write = find_next_write(tally, 0);

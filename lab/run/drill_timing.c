@@ -8,7 +8,7 @@
  * the broker, which would otherwise deliver them again. */
 #define BEFORE_KILL_MS 250
 
-/* A delay of the members from which on their own time-outs may fail a command. */
+/* If the machine delays the members this long, their own timeouts may make a command fail. */
 #define SLOW_MS 1000
 
 static bool is_under_way(struct clients *clients)

@@ -34,7 +34,8 @@ static bool is_source_file(const char *word)
     return fnmatch("*.@(py|java|js|cjs|mjs|c)", word, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
-/* Only the course knows its exercises. So this function also accepts any name that a solution follows. */
+/* Only the course can list its exercises. So this function also accepts any word that is followed by a source
+ * file. */
 bool course_names_exercise(char *const *words, int count)
 {
     char top[PATH_MAX];
