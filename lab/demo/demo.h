@@ -78,7 +78,8 @@ void demo_build_sides(struct demo *demo);
 /* Compares a cell with its part's plan: each of `keeps` must hold, and each of `must_break` be violated. */
 enum demo_outcome demo_judge_cell(const struct matrix_row *row, enum promise promise);
 
-/* True if the cell lacks its ✗ of the README's table, and demo_judge_cell accepts that. */
+/* True if the README's table has a ✗ for this cell, the runs do not show it, and the demo need not fail for
+ * that. */
 bool demo_misses_violation(const struct matrix_row *row, enum promise promise);
 
 /* ---- demo_output.c ---- */

@@ -14,7 +14,8 @@
 
 /* ---- failures ---- */
 
-/* The other columns take a while, so the error appears at once. */
+/* Records that a user's rule has failed, and stops its runs. Prints the error at once, because the other
+ * columns take a while. */
 static void fail_rule(struct demo *demo, size_t row, const struct error *failure)
 {
     matrix_fail_rule(&demo->matrix.rows[row], failure);

@@ -72,7 +72,7 @@ static bool is_served_at_once(const struct write_fate *write)
     return write->is_acknowledged && !write->has_waited;
 }
 
-/* A part that serves neither side loses nothing, so the answers count too. */
+/* Checks the clients' answers too, because a part that serves neither side would also lose no write. */
 bool partition_is_unexpected(const struct partition_result *result, const struct run_options *run)
 {
     if (result->outcome == PARTITION_UNKNOWN) {
