@@ -143,7 +143,7 @@ static bool has_words(const char *wanted, const char *actual)
     return true;
 }
 
-/* A scene about an exercise may name only some of the fields. */
+/* For an exercise, `wanted` need only name some of the message's fields. */
 static bool matches_text(const struct board *board, const char *wanted, const char *actual)
 {
     return scene_is_exercise(board->scene) ? has_words(wanted, actual) : matches(wanted, actual);
@@ -216,7 +216,8 @@ bool board_shows(const struct board *board, const struct cue *cue)
 
 /* ---- for the page ---- */
 
-/* The reader compares a variable across the cards, and any other row with those of its own card. */
+/* True if the label of `item` must differ from that of `other` (label.h). The audience compares a variable
+ * across the cards, and any other row with those of its own card. */
 static bool is_neighbour(const struct board_item *item, const struct board_item *other)
 {
     bool is_variable = item->place == PLACE_VALUE || item->place == PLACE_FACT;

@@ -86,7 +86,7 @@ static int find_sequencer(const struct board *board)
     return board->scene->cards[last].kind == MEMBER_SEQUENCER ? last : SCENE_NO_CARD;
 }
 
-/* A node's card remembers the commands that it sent, and the sequencer's those that it received. */
+/* A command is queued if a node's card has it as sent, and the sequencer's card does not have it yet. */
 void board_update_queue(struct board *board)
 {
     int sequencer = find_sequencer(board);
@@ -134,7 +134,8 @@ static void read_sequencer_line(struct board *board, int card, const cJSON *line
 
 /* ---- replicas ---- */
 
-/* A server of the chat keeps its posts on disk. After a start or a rollback, it logs its last seq. */
+/* Updates the card of a chat server. Its posts survive a crash, so only a `recover` line removes some: those
+ * after its seq. */
 static void read_chat_line(struct board *board, int card, const cJSON *line)
 {
     struct board_item item = item_of(card, line);

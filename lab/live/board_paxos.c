@@ -39,7 +39,7 @@ static bool is_kind(const struct board_item *item, const char *kind)
     return strcmp(item->content.kind, kind) == 0;
 }
 
-/* The board keeps its first violation. Only two different decisions replace it. */
+/* Records the first violation. A later one replaces it only if it shows two different decisions. */
 static void note_violation(struct board *board, enum paxos_breach breach, const struct board_item *earlier,
                            const struct board_item *later)
 {
@@ -221,7 +221,8 @@ void board_check_message(struct board *board, int acceptor, const cJSON *line)
 
 #define CHARACTER_BYTES_MAX 4 /* in UTF-8 */
 
-/* An instance may hold several commands. If its text was cut, the command may be in the missing part. */
+/* True if some decided instance contains the command. An instance whose text was cut may contain any
+ * command. */
 static bool is_in_decision(const struct board *board, const struct board_item *command)
 {
     for (const struct board_item *item = board->items; item != NULL; item = item->next) {

@@ -33,7 +33,8 @@ static void print_scenes(const struct session *session)
     putchar('\n');
 }
 
-/* A script reads the address from the first line. At a terminal, the scenes would push it off the screen. */
+/* Prints the addresses and the scenes. A script reads the address from the first line. At a terminal the
+ * addresses come last, so that they stay on the screen. */
 static void print_welcome(const struct session *session)
 {
     if (isatty(STDOUT_FILENO)) {

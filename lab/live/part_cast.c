@@ -55,7 +55,7 @@ static void on_log_line(struct group *group, struct text line)
     traffic_add_line(&part->traffic, line);
 }
 
-/* A crash is no error in a scene: the card of the process shows it. */
+/* Ignores a crash, which would otherwise end the scene. The card of the process shows it. */
 static void on_crash(struct group *group, const struct error *error)
 {
     (void)group;

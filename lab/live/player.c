@@ -186,7 +186,7 @@ static bool perform(struct player *player, const struct cue *cue)
 
 /* ---- the teacher's actions ---- */
 
-/* The page marks only what changes from now on. */
+/* Clears what the previous action has left on the page: its marks, its error and an answered question. */
 static void begin_action(struct player *player)
 {
     player->cast.board.moment++;

@@ -42,7 +42,7 @@ static void print_step(const struct player *player)
     for (int card = 0; card < player->cast.scene->card_count; card++) {
         print_card(&player->cast.board, card);
     }
-    /* An exercise has no logs in which the user could look up what happened, so that comes first. */
+    /* Explain the violation of an exercise here, because it leaves no logs that the user could read. */
     bool explains = player->cast.is_violated && scene_is_exercise(player->cast.scene);
     if (explains) {
         printf("    ✗ %s\n", logged_string(verdict, "sentence"));
@@ -58,7 +58,7 @@ static void print_step(const struct player *player)
     fflush(stdout);
 }
 
-/* The clients go on retrying, as they do while a class votes. */
+/* Waits, but keeps the loop running, so that the clients retry as they do while a class votes. */
 static void pause_scene(struct cast *cast, unsigned seconds)
 {
     uint64_t end_ms = cast->host->time_ms + 1000 * (uint64_t)seconds;

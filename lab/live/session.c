@@ -86,8 +86,7 @@ static bool repeats_name(const struct session *session)
     return false;
 }
 
-/* A rehearsal replaces the page of an earlier one. A page with the votes of a class is never replaced by
- * that of another class. */
+/* A rehearsal overwrites the page of an earlier one. A class gets a new file, so that no votes are lost. */
 bool session_save_page(struct session *session)
 {
     const char *folder =

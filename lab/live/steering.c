@@ -52,7 +52,8 @@ bool steering_time_out(struct steering *steering, int card)
 
 /* ---- settings for all processes ---- */
 
-/* The board keeps only the start of a long partition. */
+/* True if a running member has not logged the current hold and partition yet. The board truncates a long
+ * partition, so only its start is compared. */
 static bool lacks_settings(const struct steering *steering, int card)
 {
     const struct group *group = steering->group;

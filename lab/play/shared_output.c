@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define READ_MAX 65536 /* bytes in one call, so that a flood leaves the prompt its turn */
+#define READ_MAX 65536 /* bytes in one call, so that a flood cannot block the prompt */
 
 enum { LAB_END, MEMBERS_END };
 

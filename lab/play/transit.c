@@ -7,7 +7,8 @@
 #define MOVE_ALL_MAX 2000 /* a student's rule may answer each message with another */
 #define LISTED_MAX   12   /* lines */
 
-/* The lab cannot stop the timer of a short program, on which the short Paxos and the short chat depend. */
+/* True for the short Paxos and the short chat. They depend on their timers, which the lab cannot stop during
+ * a hold. */
 static bool needs_own_timer(const struct part_plan *plan)
 {
     return plan->is_short && plan->folder == NULL;
@@ -86,7 +87,7 @@ static bool is_first_copy(const struct board *board, const struct board_item *me
     return first == message;
 }
 
-/* The text of a read begins with its kind, as in "GET x". */
+/* Returns the text without a leading kind: "x" for "GET x". */
 static struct text text_without_kind(const struct log_message *content)
 {
     struct text text = text_of(content->text);
@@ -193,7 +194,7 @@ bool transit_has_verb(struct text word)
     return false;
 }
 
-/* A member that does not run cannot follow an order. */
+/* Fails if the member is down or paused, because it could not release a message then. */
 static int check_running(const struct transit *transit, int card, struct error *error)
 {
     const struct member *member = member_of(transit, card);
@@ -257,7 +258,8 @@ static bool perform(struct transit *transit, const struct cue *cue, struct error
     return move(transit, cue, error);
 }
 
-/* Besides the words of a scene, it knows "time follower": the leader differs from one session to the next. */
+/* Parses an action of a scene, or "time follower". That form exists because the leader differs from one
+ * session to the next. */
 static int read_action(struct transit *transit, struct text line, struct cue *cue, struct error *error)
 {
     struct text rest = line;

@@ -349,7 +349,7 @@ static int read_answer(const struct scene *scene, struct text rest, struct cue *
     return cue_read_phrase(rest, &cue->phrase, error);
 }
 
-/* The exercise's own guarantees are not known before it is opened. */
+/* Checks the name only for a part. The guarantees of an exercise are unknown until it is opened. */
 static int read_guarantee(const struct scene *scene, struct text name, struct cue *cue, struct error *error)
 {
     if (!scene_is_exercise(scene) && name.length > 0) {
