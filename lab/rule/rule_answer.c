@@ -70,7 +70,8 @@ static struct message *carry(const struct message *command, const struct message
     return message_new(&fields);
 }
 
-/* One message can travel as only one command. The node sends each other command of a batch to itself. */
+/* Logs a send of the command, by sending an empty message with its id to the node itself. A rule's message
+ * may contain several commands, but can travel as only one of them. */
 static void send_in_vain(struct rule_host *host, const struct message *command, struct actions *out)
 {
     struct message *nothing = rule_message_pack(text_of(""), host->node_id);
@@ -105,8 +106,8 @@ static struct message *find_carrier(struct rule_host *host, struct message *mess
 
 /* ---- one action ---- */
 
-/* A node would only log that it has not sent such a message, and the rule would get a verdict for the loss.
- */
+/* Refuses a message that is too long, or whose receiver is unknown. The node would drop it, and the user
+ * would see only a lost command. */
 static int check_send(const struct rule_host *host, const struct message *message, struct error *error)
 {
     const struct message sent = message_sent_by(message, host->node_id);
@@ -144,7 +145,8 @@ static int add_send(struct rule_host *host, struct message *message, struct text
     return check_send(host, out->items[out->count - 1].message, error);
 }
 
-/* The node needs the fields of this message. It may be a RULE message, as in the exercise on elections. */
+/* Adds an action whose message the node must understand: a command, or a RULE message as in the exercise on
+ * elections. */
 static int add_readable(enum action_type type, struct text json, struct actions *out, struct error *error)
 {
     struct error cause;

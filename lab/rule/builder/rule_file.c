@@ -41,7 +41,8 @@ static int build_c(struct build *build, struct error *error)
     return try_program_build_piped(&build->task, build->path, program, error);
 }
 
-/* With an alarm, Python's host also refuses a forgotten `yield`. */
+/* Sets the alarm's variable, because only then does Python's host refuse a function that forgets to
+ * `yield`. */
 static int run_compiler(const struct build *build, struct buffer *diagnostics)
 {
     return subprocess_run(
@@ -53,8 +54,8 @@ static int run_compiler(const struct build *build, struct buffer *diagnostics)
                              .captured = diagnostics});
 }
 
-/* An IDE compiles all files, so a class may be in a file of another name. The first attempt omits the other
- * files, because they may be other rules. */
+/* Compiles again, with the other files of the folder: in an IDE, a class may be in a file of another name.
+ * The first attempt omits them, because they may be other rules. */
 static bool compiles_with_others(struct build *build)
 {
     arguments_add(&build->recipe.compile, build->recipe.others.items);
@@ -108,7 +109,8 @@ static int open_folder(struct build *build, const char *folder, struct error *er
     return 0;
 }
 
-/* A rule that hangs must print its line before its node gives up. */
+/* Writes the script that starts the rule. Its alarm comes a second before the node's timeout, so that a rule
+ * that hangs can print its line. */
 static int write_script(const struct build *build, const char *path, struct error *error)
 {
     struct buffer script = {0};

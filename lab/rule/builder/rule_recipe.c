@@ -48,7 +48,7 @@ static int copy_from_top(const struct build *build, const char *relative, const 
 
 /* ---- Python ---- */
 
-/* With a fixed seed for hashes, a set has the same order at each node and in each run. */
+/* Fixes PYTHONHASHSEED, so that a set has the same order at each node and in each run. */
 static int prepare_python(const struct build *build)
 {
     const char *host = PATH_OF("%s/" OWN_FOLDER "/rule_main.py", build->folder);
@@ -121,7 +121,7 @@ static const char *place_of(const char *package, const char *path, char place[PA
 
 static void copy_folder(struct project *project, const char *folder);
 
-/* Any word such as util.Clock may name a package of the user. */
+/* Copies the folder of each package that the source may name: util/ for a word such as util.Clock. */
 static void copy_named_packages(struct project *project, const char *source)
 {
     char folder[PATH_MAX];
@@ -138,7 +138,7 @@ static void copy_named_packages(struct project *project, const char *source)
     }
 }
 
-/* As for javac, a file in another folder counts only if that is the folder of its package. */
+/* True if the file lies beside the rule or, as javac requires, in the folder of its package. */
 static bool is_in_project(const struct project *project, const char *path, const char *place)
 {
     bool is_beside = strcmp(path, PATH_OF("%s/%s", project->home, basename(path))) == 0;
@@ -146,7 +146,8 @@ static bool is_in_project(const struct project *project, const char *path, const
     return is_beside || strcmp(path, PATH_OF("%s/%s", project->root, place + strlen("./"))) == 0;
 }
 
-/* The compiler names a class that is missing, so a file that cannot be copied is not an error. */
+/* Copies another source of the project, and the packages that it names. Ignores a failure, because the
+ * compiler will name the missing class. */
 static void copy_neighbour(struct project *project, const char *path)
 {
     char package[NAME_MAX];
@@ -196,7 +197,8 @@ static void copy_folder(struct project *project, const char *folder)
     free(entries);
 }
 
-/* In an IDE, the rule's folder ends with its package. A single file may lie anywhere. */
+/* Finds the folder of the unnamed package: `home` without the folders of `package`, as in an IDE. If `home`
+ * does not end with them, it is the root itself. */
 static void find_root(const char *home, const char *package, char root[PATH_MAX])
 {
     char folder[PATH_MAX];
@@ -226,7 +228,8 @@ static int copy_project(struct project *project, char place[PATH_MAX])
     return copy(project->build, path, "", place);
 }
 
-/* A package cannot use a class without one, so the library joins a package of the user. */
+/* Puts the library into a package of the user, if there is one: a class in a package cannot use a class
+ * outside of all packages. */
 static int prepare_java(const struct build *build)
 {
     struct project project = {.build = build};
@@ -253,8 +256,8 @@ static int prepare_java(const struct build *build)
 
 /* ---- either language ---- */
 
-/* Each simulated run may leave a thread of the rule behind. Only an exit ends these, so a loop restarts the
- * host. */
+/* Starts the host in a shell loop, so that it can ask for a new process. Only an exit ends the threads that
+ * simulated runs leave behind. */
 int rule_recipe_prepare(struct rule_recipe *recipe, const char *top, const char *path, const char *folder,
                         struct error *error)
 {

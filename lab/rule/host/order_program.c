@@ -61,7 +61,8 @@ static bool ask(struct order *order, const char *name, struct actions *out)
     return installed;
 }
 
-/* In Parte 3, a message grows on its way: the node adds "after", and the sequencer replaces that by "seq". */
+/* The longest message that a rule may send. Parte 3 needs room for the field "after", which the node adds and
+ * the sequencer replaces by "seq". */
 static size_t message_max(void)
 {
     if (PART_HAS(SEQUENCER)) {
