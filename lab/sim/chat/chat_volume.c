@@ -29,7 +29,8 @@ void chat_volume_load(const struct chat_world *world, struct chat_server *server
     change_list_copy(&server->disk, &world->volume.chat.changes, 0);
 }
 
-/* Takes the list over. A commit may be slow, and may reach the volume after the server has crashed. */
+/* Sends the actions to the volume, and empties `list`. A commit may be slow, and may arrive after the server
+ * has crashed. */
 void chat_volume_commit(struct chat_world *world, struct chat_server *server,
                         struct replication_actions *list)
 {

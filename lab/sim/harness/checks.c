@@ -32,7 +32,8 @@ void checks_reset_statics(void)
     *(void *volatile *)&saved = initial;
 }
 
-/* A rule that fails once in a million calls would otherwise pass or fail by luck. */
+/* Ends a rule that asks for a random number. Otherwise a rule that fails once in a million calls would pass
+ * or fail by luck. */
 _Noreturn void __wrap_rand(void)
 {
     fputs(_("Do not use random numbers: with them, the rule is not deterministic.\n"), stderr);

@@ -41,7 +41,7 @@ static _Noreturn void crash(const char *reason)
     abort();
 }
 
-/* A large block always gets zeros. */
+/* Returns a block that is filled with `filling`. A large block gets fresh pages of zeros instead. */
 static void *allocate(size_t size, int filling)
 {
     size_t unit = size < CHECKS_LARGE_BLOCK ? GRANULE : (size_t)getpagesize();

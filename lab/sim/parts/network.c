@@ -128,8 +128,8 @@ static bool has_copy(const struct packet *list, const struct packet *packet)
     return list != NULL;
 }
 
-/* A real sequencer's prefetch keeps its repeated publishes from filling the history. This broker has no
- * prefetch, so a tiny history takes each message once. */
+/* True if a tiny history has had this packet already. A real sequencer's prefetch keeps its repeated
+ * publishes from filling the history; this broker has no prefetch, and so drops them. */
 static bool would_crowd_history(const struct sim_queue *queue, const struct packet *packet)
 {
     return sim.limit > 0 && queue->max_length > 0 &&
@@ -182,7 +182,7 @@ static bool opens_gap(const struct sim_queue *queue)
     return sim.trial->run.faults == TRY_GAP && queue == network.inboxes[1][0] && queue->added == 0;
 }
 
-/* A broker that is `dying` reaches only some of the queues. */
+/* Puts the packet into each bound queue. A broker that is `dying` reaches only some of them. */
 static void route(const struct packet *packet, bool dying)
 {
     if (sim.no_recovery && strncmp(packet->body.bytes, ASK, strlen(ASK)) == 0) {
@@ -563,7 +563,8 @@ static void offer_packets(const struct sim_process *process, unsigned inbox)
     }
 }
 
-/* A link waits for its lock. While a packet is torn, only its own sequencer may connect again. */
+/* True if the link cannot connect now: another link owns its lock, or another sequencer must first repeat a
+ * torn packet. */
 static bool is_locked_out(const struct sim_process *process, const struct sim_link *own)
 {
     if (own->lock != NULL && own->lock->owner != NULL) {

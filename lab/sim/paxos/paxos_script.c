@@ -85,7 +85,8 @@ static void move_message(struct cluster_step step)
     }
 }
 
-/* As in `lab live`, a waiting request and its answer end with the process that made the call. */
+/* Crashes a member and starts it again. As in `lab live`, the requests that it has sent and their answers are
+ * lost. */
 static void restart(struct paxos_member *member)
 {
     bool recorded = recorder.on;
@@ -187,7 +188,8 @@ static struct cluster_step choose_fault(struct random *random, const struct clus
     return (struct cluster_step){DO_RESTART, .to = luck == 0 ? proposer : world.acceptors[luck - 1].place};
 }
 
-/* A new leader writes at once: most bugs need several ballots with different values in one instance. */
+/* Draws the next step of a script. A new leader usually writes at once, because most bugs need several
+ * ballots with different values in one instance. */
 static struct cluster_step choose_step(struct random *random, const struct cluster_run *run)
 {
     unsigned luck = (unsigned)random_below(random, 100);

@@ -227,7 +227,8 @@ static bool is_named_in_finding(const char *member)
     return member[0] != '\0' && strstr(recorder.finding, member) != NULL;
 }
 
-/* Evidence repeats if a member sends one answer to several receivers. */
+/* Evidence is shown only if the finding names its member, and only once if that member sends one answer to
+ * several receivers. */
 static bool is_shown(const struct recorder_item *item)
 {
     if (item->level != RECORD_EVIDENCE) {
@@ -262,8 +263,8 @@ size_t recorder_length(void)
     return select_lines(STORY);
 }
 
-/* Repetitions are the least useful lines. Lines about a member that the finding names are the most useful
- * ones. */
+/* Ranks a line; the lowest ranks are left out first. A repetition ranks lowest, and evidence highest. A line
+ * about a member that the finding names ranks as a main event. */
 static unsigned weight_of(size_t index)
 {
     const struct recorder_item *line = &lines.items[index];

@@ -82,7 +82,8 @@ static bool may_replay(void)
 
 /* ---- running ---- */
 
-/* Only a property in `fatal` ends a script, so that one violation does not hide the others. */
+/* Simulates the current run under a time limit. Only a property in `fatal` ends a script, so that one
+ * violation does not hide the others. */
 static unsigned run_current(unsigned fatal, bool recorded)
 {
     bool shrinks = share->current.replays && !is_script(&share->current);
@@ -319,7 +320,8 @@ static void save_smallest(unsigned property)
     }
 }
 
-/* The shares take turns in saving the violated properties. */
+/* Saves the smallest runs of this share's properties. The violated properties are divided among the shares in
+ * turn. */
 static void save_share(unsigned number)
 {
     unsigned broken = 0;
@@ -401,7 +403,8 @@ static void repeat_crash(unsigned number)
     run_current(0, true);
 }
 
-/* Repeats the run with its story, which also adds the line of the source to an obstacle. */
+/* Repeats a run that has crashed, now with the recorder on, and prints its last steps. If the engine gave up,
+ * prints its reason instead; the repetition adds the source line to it. */
 static void report_crash(unsigned number, int status)
 {
     const char *path = cluster_saved_path(search, "crash", ".txt");

@@ -138,7 +138,7 @@ static bool are_all_running(void)
     return true;
 }
 
-/* A single server dies only when the others have had time to get all posts. */
+/* A level that kills a single server waits until all servers run, and have had time to get all posts. */
 bool chat_may_kill(void)
 {
     bool is_settled = are_all_running() && mailbox->now_us >= chat.settled_at_us;
@@ -146,7 +146,8 @@ bool chat_may_kill(void)
     return world.level->kills_all || (world.level->killed != 0 && is_settled);
 }
 
-/* The task assumes that the servers return together if their copies may differ. */
+/* Kills and restarts all servers. `last_server` may start late, but only if all copies are equal: otherwise
+ * the task assumes that they return together. */
 static void restart_all(unsigned last_server)
 {
     bool are_copies_equal = is_all_answered() && mailbox->now_us >= chat.settled_at_us;
@@ -209,7 +210,7 @@ static size_t oldest_for(unsigned server)
     return packet;
 }
 
-/* Only at the level cut do two clients post at once. Returns false for an impossible step. */
+/* Takes a step, or returns false if it is impossible. Only the level `cut` lets two clients post at once. */
 static bool try_step(struct cluster_step step)
 {
     unsigned server = step.to % world.count;
@@ -263,7 +264,8 @@ static bool has_primary(void)
     return clients_next_server() != NO_PROCESS;
 }
 
-/* The story begins when a server takes requests. If none does, the first post says so. */
+/* Starts the servers, and waits for a primary. The story omits those steps. If none is elected, the first
+ * post will report the stall. */
 static void begin(void)
 {
     story_hide_repetitions(true);
@@ -280,7 +282,8 @@ static void begin(void)
     }
 }
 
-/* The wait lets two primaries meet, so that the history comes from the one that remains. */
+/* Heals all faults, reads the history and posts once more. It waits a second before the read, so that of two
+ * primaries only one remains. */
 static void end_calmly(void)
 {
     if (recorder.failed) {
@@ -303,8 +306,8 @@ static void end_calmly(void)
     }
 }
 
-/* A chat that never elects a second primary would survive cuts, and with one file also restarts. So some runs
- * of each level have the faults of the first level instead. */
+/* Some runs of each level have the faults of the first level instead. Otherwise a chat that never elects a
+ * second primary would pass the level with cuts, and with one file also that with restarts. */
 void chat_run(const struct short_part *part, struct cluster_run *run)
 {
     const struct cluster_run script = *run;

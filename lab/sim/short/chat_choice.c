@@ -8,7 +8,7 @@ static unsigned below(unsigned bound)
     return (unsigned)random_below(&chance, bound);
 }
 
-/* The primary is the most interesting victim. */
+/* Chooses the server that a fault hits: mostly the primary. */
 static unsigned draw_victim(void)
 {
     return clients_next_server() != NO_PROCESS && below(4) != 0 ? clients_next_server() : below(world.count);

@@ -1,4 +1,6 @@
-/* The chat's clients and its broker. They post, repeat their requests, and judge the history. */
+/* The simulated clients and the broker of the short chat. The clients post, repeat their requests, and judge
+ * the history. They reach the servers through `world` and `mailbox`, the global state of the run
+ * (world.h). */
 #include "lab/sim/short/chat.h"
 
 #include <assert.h>
@@ -6,7 +8,8 @@
 #define POSTS_MAX 20
 #define ASK_AGAIN (2000 * MS) /* as a short client does */
 
-/* The number of a post's request is its index. These follow. */
+/* One number identifies a request. Below POSTS_MAX it is the index of a post. HISTORY and OTHER_HISTORY ask
+ * for the history of a channel. */
 enum { HISTORY = POSTS_MAX, OTHER_HISTORY, NO_REQUEST };
 
 static const char *const client_names[CLIENTS] = {"ana", "bia"};
@@ -153,8 +156,8 @@ static void tell_answer(unsigned server, unsigned request, struct text bytes)
                        is_of_post ? STRING_OF("publish %c: %s", text_of_post(request), rest.bytes) : words);
 }
 
-/* After any answer but OK, a client asks again. A short client does so after "possibly done", and its user
- * after a refusal. */
+/* Only OK ends a request; after any other answer the client asks again. A real short client does that after
+ * "possibly done", and its user after a refusal. */
 static void on_answer(unsigned server, unsigned request, struct text bytes)
 {
     struct client *client = &chat.clients[client_of(request)];

@@ -162,7 +162,8 @@ static void add_value(struct buffer *out, const cJSON *value)
     }
 }
 
-/* The line of a story names the sender already. A message of Paxos has all its fields, used or not. */
+/* True for a field that a story omits, such as the sender, which the line names already, or an unused field
+ * of Paxos, which is 0. */
 static bool is_hidden(const cJSON *message, const cJSON *field)
 {
     struct text name = text_of(field->string);

@@ -41,7 +41,8 @@ void story_mute(bool is_muted)
 
 /* ---- which lines are shown ---- */
 
-/* The chat depends on time, so its story says how much has passed. */
+/* Returns the level at which to record the next line. In the chat, which depends on time, it first records
+ * how much time has passed. */
 static enum recorder_level level_of_line(bool is_shown, enum recorder_level level)
 {
     double seconds = (double)(mailbox->now_us - story.last_line_us) / (1000 * MS);
@@ -104,7 +105,8 @@ void story_tell_if_news(const char *name, const char *sentence)
     recorder_act(level_of_line(is_news(name, name, sentence), RECORD_MESSAGE), name, sentence);
 }
 
-/* The chat's messages take no time. A pause is told only with the next line, but it preceded the sending. */
+/* The moment at which an arrow starts. A pause is recorded only with the next line, but the chat's messages
+ * take no time, so they were sent after it. */
 static size_t after_last_pause(size_t sent)
 {
     return sent > story.last_pause ? sent : story.last_pause;
@@ -124,7 +126,8 @@ void story_tell_message(const char *from, const char *to, const char *words)
     }
 }
 
-/* The chat's servers send heartbeats all the time. One that answers a message is an acknowledgement. */
+/* True for a periodic heartbeat of the chat. A heartbeat that answers a message is an acknowledgement, and is
+ * not routine. */
 static bool is_routine(const struct packet *packet, unsigned to)
 {
     cJSON *message = content_parse(packet->bytes);
@@ -166,7 +169,7 @@ void story_tell_loss(const struct packet *packet, bool is_shown)
     }
 }
 
-/* A control message in a named queue is usually a request, so it matters that no answer follows. */
+/* Says that a process has not answered a control message from a named queue, which is usually a request. */
 void story_tell_silence(const struct packet *packet, unsigned to)
 {
     if (recorder.on && packet->to == NO_PROCESS) {
@@ -229,7 +232,8 @@ void story_tell_remark(unsigned process, const struct act *act)
     }
 }
 
-/* The chat's timers run all the time. In a run's ending, a timer matters only if it has an effect. */
+/* Hides the timers of the chat, which run all the time. In a run's ending, shows only the timers that have an
+ * effect. */
 void story_tell_timer(unsigned process)
 {
     const char *name = name_of(process);
@@ -241,7 +245,7 @@ void story_tell_timer(unsigned process)
     }
 }
 
-/* The files show what a process has not flushed. */
+/* Records a restart with the files that the process finds, which show what it had not flushed. */
 void story_tell_start(unsigned process)
 {
     const char *name = name_of(process);

@@ -17,13 +17,14 @@ static bool has_format(struct text line, const char *format)
     return line.length >= length && strncmp(line.bytes, format, length) == 0;
 }
 
-/* The shared code has dropped a message, so the student's handler never saw it. */
+/* True if the shared code says that it has dropped a message, which the student's handler then never saw. */
 static bool is_warning(struct text line)
 {
     return has_format(line, WARNING_INVALID_MESSAGE) || has_format(line, WARNING_NO_LISTENER);
 }
 
-/* Most lines appear only in the list of all steps. */
+/* Records a printed line. Unless it is a warning or explains the end, it appears only in the list of all
+ * steps. */
 static void tell_printed(unsigned process, struct text line, bool explains_end)
 {
     const char *name = name_of(process);

@@ -112,7 +112,8 @@ static void print_commands(struct search *search, unsigned finding)
     fputc('\n', out);
 }
 
-/* The judge gets no receipts here, so it often cannot name a cause. The steps below its sentence do. */
+/* Cuts off the clause that says that the cause is unknown. The judge gets no receipts here, but the steps
+ * below its sentence show the cause. */
 static struct text story_without_doubt(const struct verdict *verdict)
 {
     struct text story = buffer_text(&verdict->story);
@@ -120,7 +121,7 @@ static struct text story_without_doubt(const struct verdict *verdict)
     return verdict->doubt_at > 0 ? text_cut(story, verdict->doubt_at) : story;
 }
 
-/* Ends the watch over a replay, and prints its finding on a new line. */
+/* Prints on a new line if the rule has used a thread or a real clock during the replay (rule_watch.h). */
 static void print_unsimulated(struct page *page)
 {
     struct buffer sentence = {0};
@@ -195,7 +196,8 @@ static void print_table(struct search *search)
     }
 }
 
-/* The author of a rule may have wanted more than its part promises. */
+/* Prints the last line if no promise is broken. If a user's rule breaks a guarantee that its part does not
+ * promise, suggests --expect. */
 static void print_success(struct search *search)
 {
     unsigned finding = choose_finding(search);

@@ -61,7 +61,7 @@ static void lock_place(const char *program)
 
 /* ---- compiling ---- */
 
-/* The precompiled node cannot use a changed `struct order`. */
+/* True if an edited order.h lies beside the rule. The precompiled node cannot use its `struct order`. */
 static bool has_own_header(const struct task *task, const char *rule)
 {
     struct buffer own = {0};

@@ -24,7 +24,7 @@ int __real_unlink(const char *path);
 
 /* ---- opening ---- */
 
-/* A file elsewhere would be shared with other runs. */
+/* Gives up on a path outside the run's folder, because other runs would share that file. */
 static void check_path(const char *path)
 {
     bool leaves_folder = path[0] == '/' || strstr(path, "../") != NULL;

@@ -41,7 +41,8 @@ void inside_give_up(const char *remedy)
 
 /* ---- acts ---- */
 
-/* The shared code prints a line for most acts. Only later lines can explain why a process ends. */
+/* Notes how much the process has printed up to this act. The shared code prints a line for most acts, so only
+ * later lines can explain why a process ends. */
 static void mark_printed(void)
 {
     if (inside_life.mailbox->has_story) {
@@ -66,7 +67,8 @@ static void report(struct act act, const char *bytes)
     mark_printed();
 }
 
-/* Remarks leave room for the other acts, so that a run does the same with and without its story. */
+/* Remarks may fill only a small part of the mailbox, so that a run does the same with and without its
+ * story. */
 void inside_remark(struct act act, const void *bytes)
 {
     if (inside_life.mailbox->has_story && inside_life.mailbox->act_count < MAILBOX_ACTS_MAX / 16) {

@@ -79,8 +79,8 @@ void __wrap_timer_set(int ms, void (*function)(void))
     function_being_set = 0;
 }
 
-/* Students expect timer_set to have a timer for each function. So the story says when one replaces another.
- */
+/* Adds a remark if timer_set replaces the timer of another function. Students often expect one timer for each
+ * function. */
 static void remark_if_cancelled(const uv_timer_t *timer)
 {
     size_t place = find_timer(timer);
