@@ -12,7 +12,8 @@ struct activity {
     bool is_runnable; /* a thread runs, or waits for a processor or the disk */
 };
 
-/* Adds the activity of a process and of its descendants: a sandbox, a script or a launcher has some. */
+/* Adds the activity of a process and of its descendants, because the process may be only a sandbox, a script
+ * or a launcher. */
 void activity_add(struct activity *activity, int pid);
 
 #endif
