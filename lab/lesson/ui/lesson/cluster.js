@@ -144,7 +144,7 @@ export class Cluster {
     return this.nodes.filter(({ isDown }) => !isDown);
   }
 
-  /** The visitor lets the writes arrive, and the request for a promise. The rest needs no click.
+  /** True for the messages that wait for the visitor: writes, and requests for a promise.
    * @param {Pick<Message, "kind">} message */
   needsClick({ kind }) {
     return kind === "update" || kind === "prepare";
@@ -202,8 +202,8 @@ export class Cluster {
     this.#afterCrash = { owesWrite: true, mayElect: true };
   }
 
-  /** Returns what happens next without the visitor, if anything. Clients are patient: they act only when
-   * no message can arrive. An election also begins while the visitor holds the old leader's accepts.
+  /** Returns what happens next without the visitor, if anything. Clients act only when no message can
+   * arrive. An election also begins while the visitor holds the old leader's accepts.
    * @returns {(() => void) | undefined} */
   nextEvent() {
     const arrival = this.findArrival();
@@ -246,7 +246,7 @@ export class Cluster {
     this.request(client, client.node);
   }
 
-  /** It replaces a request that has found its node down.
+  /** Sends the client's write to a node. It replaces the client's earlier request, whose node may be down.
    * @param {Client} client
    * @param {string} node */
   request(client, node) {
@@ -334,7 +334,7 @@ export class Cluster {
     }
   }
 
-  /** A process sends one message to a broker, however many receivers it has.
+  /** Counts a message. A hidden broker adds one message for each write, however many receivers that has.
    * @param {Message} message */
   #count(message) {
     const isFirstCopy = !this.counted.some(

@@ -15,7 +15,7 @@ export function findingOf(step) {
   return { result: STEPS[step].findings.find((each) => each === result), count: Number(count) || undefined };
 }
 
-/** Keeps the most that the visitor has shown.
+/** Stores a result, unless the visitor has reached a later one of the step's `findings` before.
  * @param {number} step
  * @param {import("./outcome.js").Result} result
  * @param {number | undefined} count of the messages, if the run had no fault */

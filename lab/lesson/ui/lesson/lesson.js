@@ -1,5 +1,6 @@
-/* The lesson: the visitor is the network of five systems, and each of these steps begins with the choices of
- * the one before. A sixth step shows why Paxos is safe. */
+/* The lesson. In each of five steps, the visitor chooses the order in which the messages of one system
+ * arrive. A step begins with a replay of the choices of the one before. A sixth step shows why Paxos is
+ * safe; its switch decides whether a promise reports earlier votes. */
 import { recordAddress } from "../address.js";
 import { files } from "../files.js";
 import { part, reveal } from "../parts.js";
@@ -23,7 +24,7 @@ import { Takeover } from "./takeover.js";
 /** @typedef {import("./run.js").Choice} Choice */
 /** @typedef {ReturnType<Run["makeOwnMove"]> | "start"} Move */
 
-/** The time until the lesson's own next move. */
+/** The time until the next move that the lesson makes by itself: an event, or a step of a replay. */
 const PAUSE_MS = { start: 300, travel: 1200, announce: 400, nextChoice: 450, held: 1800, reading: 3200 };
 const WORD_MS = 280; // the time to read one word of a replay
 
@@ -55,7 +56,8 @@ function moduleOf(name) {
   return module;
 }
 
-/** Paxos has a new sentence for each moment, and the other steps only report a write that is held back.
+/** The pause before the next move. A moment to read gets a longer one in Paxos, which has a new sentence for
+ * each; the other steps only report a write that is held back.
  * @param {Move} move
  * @param {Cluster} cluster after that move
  * @param {Outcome} outcome */
@@ -94,10 +96,10 @@ export class Lesson {
   /** It exists once the lesson has been opened. */
   #run = /** @type {Run} */ (/** @type {unknown} */ (undefined));
   #runs = 0;
-  /** @type {Choice[]} The visitor's, in the last run that had any. The last step has no part in them. */
+  /** @type {Choice[]} The visitor's latest choices in steps 1 to 5, for the next replay. */
   #choices = [];
   #timer = 0;
-  /** If so, the lesson makes its own next move only on request, also in the later steps. */
+  /** A paused lesson makes its own next move only on request, also in the later steps. */
   #isPaused = false;
   #switch = /** @type {HTMLInputElement} */ (part("lesson-reports"));
 
@@ -134,7 +136,7 @@ export class Lesson {
     return this.#run.hasOwnMove() && !this.#isPaused;
   }
 
-  /** Continues the run, if it has that step.
+  /** Shows a step. If that is the current one, its run continues.
    * @param {number} step */
   open(step = this.step) {
     if (!hasWebAssembly) {
@@ -154,7 +156,7 @@ export class Lesson {
 
   // ---- Moves ----
 
-  /** The visitor decides anew about a crash.
+  /** Starts a step, and replays the visitor's choices up to the first crash.
    * @param {number} step */
   #go(step) {
     this.leave();
@@ -177,7 +179,7 @@ export class Lesson {
     this.#show("start");
   }
 
-  /** The switch makes no difference before the cut, so the visitor need not watch that again.
+  /** Sets the switch, and restarts the last step at its cut: the switch has no effect before that.
    * @param {boolean} reportsVotes */
   #startAtCut(reportsVotes) {
     this.#switch.checked = reportsVotes;
@@ -236,7 +238,7 @@ export class Lesson {
     this.#show("start");
   }
 
-  /** The key pauses a lesson that is playing, and otherwise presses the main button. */
+  /** The forward key pauses a lesson that is playing, and otherwise presses the main button. */
   #onForward() {
     if (this.#isPlaying) {
       this.#setPaused(true);
@@ -343,7 +345,8 @@ export class Lesson {
     );
   }
 
-  /** The lesson ends when the visitor has seen the last step with both positions of the switch.
+  /** The main button of the last step. It ends the lesson once the visitor has seen both positions of the
+   * switch.
    * @param {Outcome} outcome
    * @returns {Pick<StageAction, "label" | "perform">} */
   #findTakeoverAction({ result, move }) {

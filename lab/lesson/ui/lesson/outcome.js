@@ -73,7 +73,8 @@ function explainStop({ design }) {
   return say(design.hub ? `${design.hub}Gone` : "leaderGone");
 }
 
-/** Without a rule for the order. A write after a crash replaces all values, but not the orders before it.
+/** Explains why replicas without an ordering rule end equal: by luck, or because a write after a crash has
+ * replaced their different values.
  * @param {Cluster} cluster
  * @returns {Outcome} */
 function describeLuck(cluster) {

@@ -29,7 +29,7 @@ function explainMajority(cluster, { to, seq, value }) {
   return { text: say("decided", wordValue(cluster, value), to), surprise: 0 };
 }
 
-/** Tells of a majority that the last move has completed, if there is one: of several, the most surprising.
+/** Describes a majority that the last move has completed, if any. Of several, it takes the most surprising.
  * @param {Cluster} cluster
  * @returns {Outcome | undefined} */
 export function describeMajority(cluster) {

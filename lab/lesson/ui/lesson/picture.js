@@ -81,7 +81,8 @@ const isFutile = (cluster, { ballot, to }) => ballot > 0 && cluster.process(to).
 
 // ---- Nodes ----
 
-/** Only these channels get a wire. A node that forwards a write after a crash gets its wires then.
+/** The processes to which the stage draws a wire from this node. A node that forwards a write after a crash
+ * gets its wires then.
  * @param {Cluster} cluster
  * @param {Process} node */
 function receiversOf({ design, nodes, clients, counted }, { id, leads }) {
@@ -133,7 +134,7 @@ function describeLines(cluster, node) {
   ];
 }
 
-/** The status says what the rules have done, and the votes explain it.
+/** The votes for one number at a node. The status comes from the node's deliveries, not from the votes alone.
  * @param {Cluster} cluster
  * @param {Process} node
  * @param {Message[]} votes for one number

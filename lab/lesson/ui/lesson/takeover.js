@@ -33,7 +33,8 @@ export class Takeover extends Cluster {
     return super.needsClick(message) || message.kind === "promise" || message.kind === "refusal";
   }
 
-  /** node1's heartbeat about the decision is slow, too, and so never arrives.
+  /** Before the cut, only the messages for node1's majority arrive. So its heartbeat about the decision
+   * never does.
    * @param {Pick<Message, "from" | "to" | "kind">} message */
   findObstacle(message) {
     const { from, to, kind } = message;

@@ -1,4 +1,4 @@
-/* Explains each state of the last step. */
+/* Chooses the sentences (words.js) for each state of the last step, in which node3 takes over from node1. */
 import { say } from "../words.js";
 import { describeMajority } from "./paxos_outcome.js";
 import { findFirstVoters } from "./votes.js";
@@ -35,7 +35,7 @@ function describeElection(cluster) {
   return { head: say("isAlone"), text: say("whyAlone"), isMoment: cluster.clients[1].value === 0 };
 }
 
-/** What node3 proposes, while the others have yet to deliver it.
+/** Describes what node3 proposes, until the others have delivered it.
  * @param {Takeover} cluster
  * @returns {Outcome} */
 function describeProposals(cluster) {
@@ -69,7 +69,7 @@ function describeReturn(cluster) {
   return { result: "safe", head: say("isSafe"), text: say("whySafe") };
 }
 
-/** The results come from what the nodes have delivered, and not from the switch.
+/** Judges by what the nodes have delivered, so the switch cannot decide the result by itself.
  * @param {Takeover} cluster
  * @returns {Outcome} */
 export function judgeTakeover(cluster) {

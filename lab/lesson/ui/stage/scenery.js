@@ -1,5 +1,5 @@
 /* Builds the layout of a stage's state. Each sender has a lane, each receiver has a door, and a message waits
- * where the two cross. So traffic never changes the layout. */
+ * where the two cross, in the element of class `seat`. So traffic never changes the layout. */
 import { say } from "../words.js";
 import { classes, sketch } from "./patch.js";
 
@@ -308,7 +308,7 @@ export class Scenery {
     ];
   }
 
-  /** The beginning of a lane moves all messages of its sender.
+  /** The button at the beginning of a lane. It lets all messages of that sender arrive.
    * @param {string} id */
   #drawKnob(id) {
     const sent = this.state.messages.filter(({ from }) => from === id);
@@ -349,7 +349,7 @@ export class Scenery {
     );
   }
 
-  /** Where the messages of clients wait, and those for a process above. They need no click.
+  /** The place for messages that need no click: those of clients, and those for a process above.
    * @param {StageProcess} receiver
    * @param {StageProcess[]} senders
    * @param {StageProcess} [nearest] the sender right below it */
