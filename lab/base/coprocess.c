@@ -35,8 +35,8 @@ void coprocess_die_with_parent(void)
 #endif
 }
 
-/* The child writes the errno of a failed exec into REPORT. Only watch_group reads LIFE. */
-enum { INPUT, OUTPUT, ERRORS, REPORT, LIFE, PIPES };
+/* The child writes the errno of a failed exec into REPORT. Only watch_group reads PARENT_ALIVE. */
+enum { INPUT, OUTPUT, ERRORS, REPORT, PARENT_ALIVE, PIPES };
 
 /* Runs in the child. */
 static _Noreturn void execute(int pipes[PIPES][2], const struct dialogue_options *options)
@@ -71,7 +71,7 @@ static void close_all_but_input(void)
 }
 
 /* Runs in the child. It starts the program in a process group of its own, waits until the parent exits, which
- * closes the pipe LIFE, and then kills the group. */
+ * closes the pipe PARENT_ALIVE, and then kills the group. */
 static _Noreturn void watch_group(int pipes[PIPES][2], const struct dialogue_options *options)
 {
     char byte;
@@ -86,7 +86,7 @@ static _Noreturn void watch_group(int pipes[PIPES][2], const struct dialogue_opt
         _exit(EXIT_FAILURE);
     }
     setpgid(program, program);
-    dup2(pipes[LIFE][0], STDIN_FILENO);
+    dup2(pipes[PARENT_ALIVE][0], STDIN_FILENO);
     close_all_but_input();
     while (read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
     }
@@ -136,7 +136,7 @@ int coprocess_start(struct coprocess **started, const struct dialogue_options *o
                                     .output = keep_end(&pipes[OUTPUT][0]),
                                     .errors = keep_end(&pipes[ERRORS][0])};
         if (options->is_group) {
-            (void)keep_end(&pipes[LIFE][1]); /* it stays open for as long as this process lives */
+            (void)keep_end(&pipes[PARENT_ALIVE][1]); /* it stays open for as long as this process lives */
         }
         close_if_open(&pipes[REPORT][1]);
         while (read(pipes[REPORT][0], &number, sizeof number) < 0 && errno == EINTR) {

@@ -122,21 +122,21 @@ bool history_is_copy(const struct history *history, uint32_t one, uint32_t other
     return same_event && same_numbers && !is_uncounted;
 }
 
-const struct life *history_life_of(const struct history *history, uint32_t event)
+const struct incarnation *history_incarnation_of(const struct history *history, uint32_t event)
 {
     const struct process *log = &history->processes[history->events[event].process];
     uint32_t low = 0;
-    uint32_t high = log->life_count;
+    uint32_t high = log->incarnation_count;
 
-    while (high - low > 1) { /* find the last life that begins at or before the event */
+    while (high - low > 1) { /* find the last incarnation that begins at or before the event */
         uint32_t middle = low + (high - low) / 2;
-        if (log->lives[middle].events[0] <= event) {
+        if (log->incarnations[middle].events[0] <= event) {
             low = middle;
         } else {
             high = middle;
         }
     }
-    return log->life_count > 0 ? &log->lives[low] : NULL;
+    return log->incarnation_count > 0 ? &log->incarnations[low] : NULL;
 }
 
 uint32_t history_cause(const struct history *history, uint32_t number)
@@ -263,10 +263,10 @@ uint32_t history_find_fault(const struct history *history, uint32_t process, uin
 uint32_t history_delivery(const struct history *history, uint32_t process, uint32_t command)
 {
     uint32_t delivery = HISTORY_NONE;
-    uint32_t lives = process != HISTORY_NONE ? history->processes[process].life_count : 0;
+    uint32_t incarnations = process != HISTORY_NONE ? history->processes[process].incarnation_count : 0;
 
-    for (uint32_t i = 0; i < lives && delivery == HISTORY_NONE; i++) {
-        delivery = life_delivery(&history->processes[process].lives[i], command);
+    for (uint32_t i = 0; i < incarnations && delivery == HISTORY_NONE; i++) {
+        delivery = incarnation_delivery(&history->processes[process].incarnations[i], command);
     }
     return delivery;
 }
@@ -277,15 +277,15 @@ void history_free(struct history *history)
         free(history->processes[i].events);
         free(history->processes[i].waits_at);
     }
-    for (size_t i = 0; i < history->life_count; i++) {
-        free(history->lives[i].deliveries);
-        free(history->lives[i].positions);
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        free(history->incarnations[i].deliveries);
+        free(history->incarnations[i].positions);
     }
     free(history->processes);
     free(history->events);
     free(history->commands);
     free(history->variants);
-    free(history->lives);
+    free(history->incarnations);
     free(history->operations);
     free(history->interventions);
     free(history->numbered);

@@ -102,7 +102,7 @@ static bool is_running(const struct history *history)
             continue; /* its log looks the same after it has stopped */
         }
         bool started = node->starts > 0 || !history->about_commands; /* a small exercise may log no start */
-        bool up = node->role == ROLE_REPLICA && started && !node->stopped && !node->last_life->crashed;
+        bool up = node->role == ROLE_REPLICA && started && !node->stopped && !node->last_incarnation->crashed;
         if (up && (stopped_us == INT64_MIN || handles_command_after(history, node, stopped_us))) {
             return true;
         }
@@ -215,7 +215,7 @@ void history_complete(struct history *history)
     match_transfers(history);
     history_set_clocks(history);
     history_find_repeats(history);
-    history_find_lives(history);
+    history_find_incarnations(history);
     find_subjects(history);
     history_order_sends(history);
     history_find_roles(history);

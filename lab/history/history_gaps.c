@@ -14,7 +14,7 @@ static bool ends_in_crash(const struct history *history, uint32_t source)
 
     for (uint32_t p = 0; p < history->process_count; p++) {
         if (history->processes[p].source == source) {
-            const struct life *last = history->processes[p].last_life;
+            const struct incarnation *last = history->processes[p].last_incarnation;
             if (last == NULL || !last->crashed) {
                 return false;
             }
@@ -83,7 +83,7 @@ static const struct event *find_merged_line(const struct history *history, uint3
     bool with_nodes = false;
 
     for (size_t p = 0; p < history->process_count; p++) {
-        with_nodes |= history->processes[p].source == source && history->processes[p].life_count > 0;
+        with_nodes |= history->processes[p].source == source && history->processes[p].incarnation_count > 0;
     }
     for (uint32_t number = 0; number < history->event_count; number++) {
         const struct event *line = &history->events[number];
@@ -143,10 +143,11 @@ static void check_clients(struct history *history)
 
 /* ---- missing start and stop lines ---- */
 
-/* Returns false if the number of the life's first delivery shows that earlier ones are missing. */
-static bool has_first_delivery(const struct history *history, const struct life *life)
+/* Returns false if the number of the incarnation's first delivery shows that earlier ones are missing. */
+static bool has_first_delivery(const struct history *history, const struct incarnation *incarnation)
 {
-    int64_t first = life->delivery_count > 0 ? history->events[life->deliveries[0]].ordem_local : 1;
+    int64_t first =
+        incarnation->delivery_count > 0 ? history->events[incarnation->deliveries[0]].ordem_local : 1;
 
     return first == 0 || first == 1 || first == LOG_RECORD_NO_NUMBER;
 }
@@ -181,14 +182,14 @@ static void check_ends(struct history *history)
     for (uint32_t p = 0; p < history->process_count; p++) {
         struct process *process = &history->processes[p];
         struct text name = history_process_name(history, p);
-        bool ends_without_reason =
-            !history->running && process->life_count > 0 && !process->stopped && !process->last_life->crashed;
+        bool ends_without_reason = !history->running && process->incarnation_count > 0 && !process->stopped &&
+                                   !process->last_incarnation->crashed;
         process->ends_abruptly = ends_without_reason && is_torn(history, process);
         if (process->role != ROLE_REPLICA) {
             continue;
         }
         if (process->starts == 0 &&
-            (has_start[process->format] || !has_first_delivery(history, &process->lives[0]))) {
+            (has_start[process->format] || !has_first_delivery(history, &process->incarnations[0]))) {
             history_add_problem(history, p, true,
                                 "%.*s's log lacks its beginning (no start event): it is truncated, or "
                                 "LOG_LEVEL was quieter than info",
@@ -247,14 +248,15 @@ static bool recognize_chat(struct history *history)
     return has_unknown_server;
 }
 
-/* True if the start line of some life is gone. A rotation alone does not prove that: after the first one,
- * both files remain. */
+/* True if the start line of some incarnation is gone. A rotation alone does not prove that: after the first
+ * one, both files remain. */
 static bool has_lost_start(const struct history *history)
 {
-    for (size_t i = 0; i < history->life_count; i++) {
-        const struct life *life = &history->lives[i];
-        bool has_start = history->events[life->events[0]].kind == EVENT_START;
-        if (!has_start && (life->delivery_count > 0 || history->processes[life->process].starts == 0)) {
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        const struct incarnation *incarnation = &history->incarnations[i];
+        bool has_start = history->events[incarnation->events[0]].kind == EVENT_START;
+        if (!has_start &&
+            (incarnation->delivery_count > 0 || history->processes[incarnation->process].starts == 0)) {
             return true;
         }
     }

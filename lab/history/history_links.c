@@ -40,29 +40,29 @@ struct side partition_find_side(struct text partition, struct text process)
     return (struct side){found, 2 * found_members > all_members};
 }
 
-/* ---- the end of a life ---- */
+/* ---- the end of an incarnation ---- */
 
-/* The part of a life before its orderly stop. Later lines about links show only the shutdown. */
+/* The part of an incarnation before its orderly stop. Later lines about links show only the shutdown. */
 struct service {
-    const struct life *life;
+    const struct incarnation *incarnation;
     size_t event_count;
     int64_t end_us;
 };
 
 /* Without a line that announces the stop, the connections that close just before it are part of it. */
-static struct service find_service(const struct history *history, const struct life *life)
+static struct service find_service(const struct history *history, const struct incarnation *incarnation)
 {
-    struct service service = {life, life->event_count, life->last_us};
+    struct service service = {incarnation, incarnation->event_count, incarnation->last_us};
 
-    for (size_t i = 0; i < life->event_count; i++) {
-        const struct event *line = &history->events[life->events[i]];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        const struct event *line = &history->events[incarnation->events[i]];
         if (event_has_link(line) && line->link.change == LINK_LEAVING) {
-            return (struct service){life, i, line->wall_us};
+            return (struct service){incarnation, i, line->wall_us};
         }
     }
-    for (size_t i = life->event_count; i > 0 && !history->untimed; i--) {
-        const struct event *line = &history->events[life->events[i - 1]];
-        if (line->wall_us + HISTORY_TRANSIT_US < life->last_us) {
+    for (size_t i = incarnation->event_count; i > 0 && !history->untimed; i--) {
+        const struct event *line = &history->events[incarnation->events[i - 1]];
+        if (line->wall_us + HISTORY_TRANSIT_US < incarnation->last_us) {
             break;
         }
         if (line->kind == EVENT_DISCONNECT) {
@@ -74,7 +74,7 @@ static struct service find_service(const struct history *history, const struct l
 
 static bool has_stopped(const struct process *process)
 {
-    return process->life_count > 0 && process->last_life->left;
+    return process->incarnation_count > 0 && process->last_incarnation->left;
 }
 
 /* Returns false if the peer had crashed or was about to stop. The link itself did not fail then. */
@@ -84,7 +84,7 @@ static bool was_peer_up(const struct history *history, const struct event *line)
 
     return peer != HISTORY_NONE && has_stopped(&history->processes[peer]) &&
            line->wall_us + HISTORY_TRANSIT_US <
-               find_service(history, history->processes[peer].last_life).end_us;
+               find_service(history, history->processes[peer].last_incarnation).end_us;
 }
 
 /* ---- one link ---- */
@@ -103,13 +103,13 @@ static int64_t worked_until(const struct event *down)
  * through the periods in which the link was up, to the last one in which it is known to have worked. */
 static void follow_link(struct history *history, const struct service *service, size_t last)
 {
-    const struct event *last_line = &history->events[service->life->events[last]];
+    const struct event *last_line = &history->events[service->incarnation->events[last]];
     const struct event *last_down = NULL;
     const struct event *last_loss = NULL; /* the line that ended the last period */
     const struct event *down = NULL;      /* the line that ended the period in question */
 
     for (size_t i = last + 1; i > 0; i--) {
-        const struct event *line = &history->events[service->life->events[i - 1]];
+        const struct event *line = &history->events[service->incarnation->events[i - 1]];
         if (!changes_link(line) || !is_same_link(line, last_line)) {
             continue;
         }
@@ -135,21 +135,21 @@ static void follow_link(struct history *history, const struct service *service, 
     }
 }
 
-static void find_lost_links_of(struct history *history, const struct life *life)
+static void find_lost_links_of(struct history *history, const struct incarnation *incarnation)
 {
-    struct service service = find_service(history, life);
+    struct service service = find_service(history, incarnation);
     uint32_t *followed = NULL; /* the last line about each link */
     size_t count = 0;
     size_t capacity = 0;
 
     for (size_t i = service.event_count; i > 0; i--) {
-        const struct event *line = &history->events[life->events[i - 1]];
+        const struct event *line = &history->events[incarnation->events[i - 1]];
         bool is_new = changes_link(line);
         for (size_t k = 0; is_new && k < count; k++) {
             is_new = !is_same_link(&history->events[followed[k]], line);
         }
         if (is_new) {
-            *memory_add(followed, count, capacity) = life->events[i - 1];
+            *memory_add(followed, count, capacity) = incarnation->events[i - 1];
             follow_link(history, &service, i - 1);
         }
     }
@@ -163,7 +163,7 @@ void history_find_lost_links(struct history *history)
     }
     for (size_t p = 0; p < history->process_count; p++) {
         if (has_stopped(&history->processes[p])) {
-            find_lost_links_of(history, history->processes[p].last_life);
+            find_lost_links_of(history, history->processes[p].last_incarnation);
         }
     }
 }

@@ -5,50 +5,50 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Lives of one run: their logs mention the same commands, or they overlap in time. */
-struct life_group {
+/* Incarnations of one run: their logs mention the same commands, or they overlap in time. */
+struct incarnation_group {
     int64_t start_us;
-    uint32_t number; /* the index of its first life */
+    uint32_t number; /* the index of its first incarnation */
     int64_t last_us;
     int64_t first_seq, last_seq; /* INT64_MAX and 0 without seqs */
     bool recovers;               /* it installed the state of an earlier group */
-    bool open;                   /* one of its lives has no known end */
+    bool open;                   /* one of its incarnations has no known end */
     bool acted;                  /* one of its lines mentions a command */
 };
 
 struct grouping {
     const struct history *history;
-    struct life_group *groups; /* sorted by their starts */
+    struct incarnation_group *groups; /* sorted by their starts */
     size_t count;
-    uint32_t *joined_to; /* by life: a union-find forest, in which a root is the first life of its group */
+    uint32_t *joined_to; /* by incarnation: a union-find forest, in which a root is the first of its group */
     size_t *run_of;      /* by root: the run of its group */
     int64_t *start_us;   /* by run */
 };
 
 /* ---- groups ---- */
 
-static uint32_t find_root(const struct grouping *grouping, uint32_t life)
+static uint32_t find_root(const struct grouping *grouping, uint32_t incarnation)
 {
-    while (grouping->joined_to[life] != life) {
-        grouping->joined_to[life] = grouping->joined_to[grouping->joined_to[life]];
-        life = grouping->joined_to[life];
+    while (grouping->joined_to[incarnation] != incarnation) {
+        grouping->joined_to[incarnation] = grouping->joined_to[grouping->joined_to[incarnation]];
+        incarnation = grouping->joined_to[incarnation];
     }
-    return life;
+    return incarnation;
 }
 
-/* Joins the lives whose logs mention the same command. */
+/* Joins the incarnations whose logs mention the same command. */
 static void join_by_commands(struct grouping *grouping)
 {
     const struct history *history = grouping->history;
     uint32_t *known_by = names_new_none(history->command_count);
 
-    for (uint32_t life = 0; life < history->life_count; life++) {
-        grouping->joined_to[life] = life;
-        for (size_t i = 0; i < history->lives[life].event_count; i++) {
-            uint32_t command = history->events[history->lives[life].events[i]].command;
+    for (uint32_t incarnation = 0; incarnation < history->incarnation_count; incarnation++) {
+        grouping->joined_to[incarnation] = incarnation;
+        for (size_t i = 0; i < history->incarnations[incarnation].event_count; i++) {
+            uint32_t command = history->events[history->incarnations[incarnation].events[i]].command;
             if (command != HISTORY_NONE) {
-                known_by[command] = MIN(known_by[command], life);
-                uint32_t one = find_root(grouping, life);
+                known_by[command] = MIN(known_by[command], incarnation);
+                uint32_t one = find_root(grouping, incarnation);
                 uint32_t other = find_root(grouping, known_by[command]);
                 grouping->joined_to[MAX(one, other)] = MIN(one, other);
             }
@@ -57,13 +57,14 @@ static void join_by_commands(struct grouping *grouping)
     free(known_by);
 }
 
-static void add_life(const struct history *history, const struct life *life, struct life_group *group)
+static void add_incarnation(const struct history *history, const struct incarnation *incarnation,
+                            struct incarnation_group *group)
 {
-    group->start_us = MIN(group->start_us, life->start_us);
-    group->last_us = MAX(group->last_us, life->last_us);
-    group->open |= !life->left && !life->crashed;
-    for (size_t i = 0; i < life->event_count; i++) {
-        const struct event *event = &history->events[life->events[i]];
+    group->start_us = MIN(group->start_us, incarnation->start_us);
+    group->last_us = MAX(group->last_us, incarnation->last_us);
+    group->open |= !incarnation->left && !incarnation->crashed;
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        const struct event *event = &history->events[incarnation->events[i]];
         group->recovers |= event->kind == EVENT_RECOVER && event->seq > 0;
         group->acted |= event->command != HISTORY_NONE;
         if (event->command != HISTORY_NONE && event->seq != LOG_RECORD_NO_NUMBER) {
@@ -78,16 +79,17 @@ static void make_groups(struct grouping *grouping)
     const struct history *history = grouping->history;
 
     join_by_commands(grouping);
-    for (uint32_t life = 0; life < history->life_count; life++) {
-        grouping->groups[life] = (struct life_group){.number = life,
-                                                     .start_us = INT64_MAX,
-                                                     .last_us = INT64_MIN,
-                                                     .first_seq = INT64_MAX};
-        add_life(history, &history->lives[life], &grouping->groups[find_root(grouping, life)]);
+    for (uint32_t incarnation = 0; incarnation < history->incarnation_count; incarnation++) {
+        grouping->groups[incarnation] = (struct incarnation_group){.number = incarnation,
+                                                                   .start_us = INT64_MAX,
+                                                                   .last_us = INT64_MIN,
+                                                                   .first_seq = INT64_MAX};
+        add_incarnation(history, &history->incarnations[incarnation],
+                        &grouping->groups[find_root(grouping, incarnation)]);
     }
-    for (uint32_t life = 0; life < history->life_count; life++) {
-        if (find_root(grouping, life) == life) {
-            grouping->groups[grouping->count++] = grouping->groups[life];
+    for (uint32_t incarnation = 0; incarnation < history->incarnation_count; incarnation++) {
+        if (find_root(grouping, incarnation) == incarnation) {
+            grouping->groups[grouping->count++] = grouping->groups[incarnation];
         }
     }
     memory_sort(grouping->groups, grouping->count, sizeof *grouping->groups);
@@ -112,8 +114,8 @@ static bool is_awaited(const struct history *history, int64_t down_us, int64_t u
 }
 
 /* Returns true if `next` continues the run `before`. A group without commands only tried to start. */
-static bool continues_run(const struct history *history, const struct life_group *before,
-                          const struct life_group *next)
+static bool continues_run(const struct history *history, const struct incarnation_group *before,
+                          const struct incarnation_group *next)
 {
     bool counts_on = next->last_seq > 0 && before->last_seq > 0 && next->first_seq > before->last_seq;
     bool overlaps = before->open || next->start_us <= before->last_us;
@@ -122,7 +124,7 @@ static bool continues_run(const struct history *history, const struct life_group
            is_awaited(history, before->last_us, next->start_us);
 }
 
-static void add_to(struct life_group *group, const struct life_group *next)
+static void add_to(struct incarnation_group *group, const struct incarnation_group *next)
 {
     group->last_us = MAX(group->last_us, next->last_us);
     group->first_seq = MIN(group->first_seq, next->first_seq);
@@ -137,11 +139,11 @@ static size_t number_runs(struct grouping *grouping)
 {
     size_t runs = 1;
     size_t first = 0; /* the first group without a run */
-    struct life_group run = grouping->groups[0];
+    struct incarnation_group run = grouping->groups[0];
 
     grouping->start_us[0] = run.start_us;
     for (size_t i = 0; i < grouping->count; i++) {
-        const struct life_group *group = &grouping->groups[i];
+        const struct incarnation_group *group = &grouping->groups[i];
         bool belongs = continues_run(grouping->history, &run, group);
         if (!belongs && !group->acted && i + 1 < grouping->count) {
             continue;
@@ -171,7 +173,7 @@ static bool may_hold_several(const struct history *history)
         if (process->role == ROLE_LAB) {
             return false;
         }
-        again |= process->life_count > 1;
+        again |= process->incarnation_count > 1;
     }
     return again;
 }
@@ -191,9 +193,9 @@ static void find_starts(const struct grouping *grouping, struct history_runs *ru
 {
     const struct history *history = grouping->history;
 
-    for (uint32_t life = 0; life < history->life_count; life++) {
-        const struct event *first = &history->events[history->lives[life].events[0]];
-        include_line(runs, grouping->run_of[find_root(grouping, life)], first->place);
+    for (uint32_t incarnation = 0; incarnation < history->incarnation_count; incarnation++) {
+        const struct event *first = &history->events[history->incarnations[incarnation].events[0]];
+        include_line(runs, grouping->run_of[find_root(grouping, incarnation)], first->place);
     }
     for (size_t i = 0; i < history->operation_count; i++) { /* a request belongs to the run of its time */
         const struct event *asked = &history->events[history->operations[i].invoke];
@@ -227,17 +229,17 @@ static void drop_empty(struct history_runs *runs)
 
 void history_find_runs(const struct history *history, size_t sources, struct history_runs *runs)
 {
-    size_t lives = history->life_count;
+    size_t incarnations = history->incarnation_count;
     struct grouping grouping = {.history = history};
 
     *runs = (struct history_runs){.count = 1, .sources = sources};
     if (!may_hold_several(history)) {
         return;
     }
-    grouping.joined_to = memory_new(lives * sizeof *grouping.joined_to);
-    grouping.run_of = memory_new(lives * sizeof *grouping.run_of);
-    grouping.groups = memory_new(lives * sizeof *grouping.groups);
-    grouping.start_us = memory_new(lives * sizeof *grouping.start_us);
+    grouping.joined_to = memory_new(incarnations * sizeof *grouping.joined_to);
+    grouping.run_of = memory_new(incarnations * sizeof *grouping.run_of);
+    grouping.groups = memory_new(incarnations * sizeof *grouping.groups);
+    grouping.start_us = memory_new(incarnations * sizeof *grouping.start_us);
     make_groups(&grouping);
     runs->count = number_runs(&grouping);
     runs->starts = memory_new((runs->count + 1) * sources * sizeof *runs->starts);

@@ -64,15 +64,15 @@ void history_find_sends(struct history *history)
 
 /* ---- commands that were sent again after a restart ---- */
 
-/* Maps each send to its retry: the next send of the same command in a later life of the sender. Returns NULL
- * if no command was sent again after a restart. The caller frees the array. */
+/* Maps each send to its retry: the next send of the same command in a later incarnation of the sender.
+ * Returns NULL if no command was sent again after a restart. The caller frees the array. */
 static uint32_t *find_retries(const struct history *history)
 {
     uint32_t *retries = NULL;
 
     for (uint32_t number = 0; number < history->event_count; number++) {
         const struct event *event = &history->events[number];
-        if (event->kind != EVENT_SEND || history->processes[event->process].life_count < 2) {
+        if (event->kind != EVENT_SEND || history->processes[event->process].incarnation_count < 2) {
             continue;
         }
         uint32_t send = history->commands[event->command].send_event;
@@ -85,7 +85,7 @@ static uint32_t *find_retries(const struct history *history)
         while (retries[send] != HISTORY_NONE) {
             send = retries[send];
         }
-        if (history_life_of(history, send) != history_life_of(history, number)) {
+        if (history_incarnation_of(history, send) != history_incarnation_of(history, number)) {
             retries[send] = number;
         }
     }
@@ -140,17 +140,18 @@ static void choose_attempts(struct history *history)
     }
     drop_late_retries(history, retries);
     uint32_t *latest = memory_new_zeroed(history->process_count, sizeof *latest);
-    /* The seqs also order two commands that no single life delivered. */
+    /* The seqs also order two commands that no single incarnation delivered. */
     for (size_t i = 0; i < history->numbered_count; i++) {
         move_to_retry(history, history->numbered[i].command, latest, retries);
     }
     for (bool moved = true; moved;) {
         moved = false;
-        for (size_t i = 0; i < history->life_count; i++) {
-            const struct life *life = &history->lives[i];
+        for (size_t i = 0; i < history->incarnation_count; i++) {
+            const struct incarnation *incarnation = &history->incarnations[i];
             memset(latest, 0, history->process_count * sizeof *latest);
-            for (uint32_t position = 1; position <= life->delivery_count; position++) {
-                moved |= move_to_retry(history, life_command(history, life, position), latest, retries);
+            for (uint32_t position = 1; position <= incarnation->delivery_count; position++) {
+                moved |= move_to_retry(history, incarnation_command(history, incarnation, position), latest,
+                                       retries);
             }
         }
     }

@@ -13,8 +13,8 @@ void history_set_clocks(struct history *history);
 /* Records a problem for each log that repeats lines. (history_gaps.c) */
 void history_find_repeats(struct history *history);
 
-/* Splits the logs into lives, and finds how each life ended. (history_lives.c) */
-void history_find_lives(struct history *history);
+/* Splits the logs into incarnations, and finds how each incarnation ended. (history_incarnations.c) */
+void history_find_incarnations(struct history *history);
 
 /* Chooses among the repeated sends of a command, and numbers each sender's commands. (history_sends.c) */
 void history_order_sends(struct history *history);

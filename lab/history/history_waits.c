@@ -24,7 +24,7 @@ struct receiver {
     const bool *relays;         /* by process: it forwards or orders the commands of others */
     struct progress *by_sender; /* owned */
     struct progress overall;
-    const struct event *last_numbered; /* the last delivery with a seq in its last life, or NULL */
+    const struct event *last_numbered; /* the last delivery with a seq in its last incarnation, or NULL */
 
     /* The simulated network and the lab also keep commands waiting. */
     int64_t delay_us;   /* the longest delay */
@@ -171,8 +171,8 @@ static bool was_due_after(const struct receiver *receiver, const struct lost_lin
                           const struct event *departure, int64_t queue_us)
 {
     const struct history *history = receiver->history;
-    const struct life *life = history->processes[receiver->process].last_life;
-    int64_t free_us = MAX(MAX(queue_us, receiver->resumed_us), life->ready_us);
+    const struct incarnation *incarnation = history->processes[receiver->process].last_incarnation;
+    int64_t free_us = MAX(MAX(queue_us, receiver->resumed_us), incarnation->ready_us);
     int64_t since_us = link->since_us - receiver->delay_us;
 
     return departure->wall_us >= since_us - history_slack(history, departure->process, link->process) ||
@@ -235,7 +235,8 @@ static bool would_bring(const struct receiver *receiver, const struct lost_link 
 
     switch (link->kind) {
     case LINK_PUBLISHER: /* it carries only the request for a command that the receiver has to recover */
-        return is_numbered && (receiver->has_dropped || history->processes[link->process].life_count > 1);
+        return is_numbered &&
+               (receiver->has_dropped || history->processes[link->process].incarnation_count > 1);
     case LINK_PEER:
         return separates(history, link, origin) || separates_from_relay(receiver, link);
     case LINK_PARTITION:
@@ -325,7 +326,7 @@ static void explain_at(struct history *history, uint32_t process, const bool *re
     read_log(&receiver);
     log->waits_at = names_new_none(history->command_count);
     for (uint32_t c = 0; c < history->command_count; c++) {
-        if (life_position(log->last_life, c) == NOT_DELIVERED) {
+        if (incarnation_position(log->last_incarnation, c) == NOT_DELIVERED) {
             log->waits_at[c] = find_lost_link(&receiver, c);
         }
     }

@@ -40,7 +40,7 @@ enum column {
     COLUMN_EPOCH,
     COLUMN_ORDEM_LOCAL,
     COLUMN_PLACE,
-    COLUMN_LIFE,
+    COLUMN_INCARNATION,
     COLUMN_A,
     COLUMN_B,
     COLUMN_C,
@@ -261,7 +261,7 @@ static void add_event(struct block *block, size_t rank, int64_t previous_us)
     add_distance(&block->columns[COLUMN_ORDEM_LOCAL], event->ordem_local, &previous->ordem_local);
     add_distance(&block->columns[COLUMN_PLACE], drawn->place > 0 ? drawn->place : LOG_RECORD_NO_NUMBER,
                  &previous->place);
-    add_varint(&block->columns[COLUMN_LIFE], drawn->place > 0 ? drawn->life + 1 : 0);
+    add_varint(&block->columns[COLUMN_INCARNATION], drawn->place > 0 ? drawn->incarnation + 1 : 0);
 }
 
 void html_write_block(struct drawn_run *run, size_t number, struct buffer *out)

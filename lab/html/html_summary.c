@@ -18,7 +18,7 @@
 #define LATENCY_DECADES   8      /* from 1 us to 100 s */
 #define LATENCY_BINS      (100 * LATENCY_DECADES)
 
-/* ---- processes and their lives ---- */
+/* ---- processes and their incarnations ---- */
 
 /* Relative times fit into a browser's numbers. */
 static int64_t since_start(const struct drawn_run *run, int64_t wall_us)
@@ -36,19 +36,19 @@ static void add_numbers(cJSON *parent, const char *name, size_t count, const int
     }
 }
 
-static void add_life(const struct drawn_run *run, const struct life *life, cJSON *out)
+static void add_incarnation(const struct drawn_run *run, const struct incarnation *incarnation, cJSON *out)
 {
-    document_add_int(out, "start", since_start(run, life->start_us));
-    document_add_int(out, "last", since_start(run, life->last_us));
-    if (life->crashed) {
-        int64_t end_us = life->last_us;
-        if (life->kill_event !=
+    document_add_int(out, "start", since_start(run, incarnation->start_us));
+    document_add_int(out, "last", since_start(run, incarnation->last_us));
+    if (incarnation->crashed) {
+        int64_t end_us = incarnation->last_us;
+        if (incarnation->kill_event !=
             HISTORY_NONE) { /* the process may still act after the lab has logged the kill */
-            end_us = MAX(end_us, history_time(run->history, life->kill_event));
+            end_us = MAX(end_us, history_time(run->history, incarnation->kill_event));
         }
         document_add_int(out, "crashed", since_start(run, end_us));
     }
-    cJSON_AddBoolToObject(out, "killed", life->kill_event != HISTORY_NONE);
+    cJSON_AddBoolToObject(out, "killed", incarnation->kill_event != HISTORY_NONE);
 }
 
 static void add_processes(const struct drawn_run *run, cJSON *out)
@@ -69,9 +69,10 @@ static void add_processes(const struct drawn_run *run, cJSON *out)
             document_add_text(item, "job", history_text(history, process->role_name));
         }
         document_add_int(item, "events", (int64_t)process->event_count);
-        cJSON *lives = cJSON_AddArrayToObject(item, "lives");
-        for (uint32_t i = 0; i < process->life_count; i++) {
-            add_life(run, &process->lives[i], document_add(lives, NULL, cJSON_CreateObject()));
+        cJSON *incarnations = cJSON_AddArrayToObject(item, "lives");
+        for (uint32_t i = 0; i < process->incarnation_count; i++) {
+            add_incarnation(run, &process->incarnations[i],
+                            document_add(incarnations, NULL, cJSON_CreateObject()));
         }
     }
 }
@@ -283,9 +284,9 @@ static uint32_t find_divergence(const struct drawn_run *run)
     uint32_t *command_at = names_new_none(history->command_count + history->event_count + 1);
     uint32_t divergence = 0;
 
-    for (size_t i = 0; i < history->life_count; i++) {
-        for (size_t k = 0; run->columns[i].comparable && k < history->lives[i].event_count; k++) {
-            uint32_t number = history->lives[i].events[k];
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        for (size_t k = 0; run->columns[i].comparable && k < history->incarnations[i].event_count; k++) {
+            uint32_t number = history->incarnations[i].events[k];
             uint32_t place = run->drawn[number].place;
             if (place > 0 && command_at[place] == HISTORY_NONE) {
                 command_at[place] = history->events[number].command;
@@ -298,18 +299,19 @@ static uint32_t find_divergence(const struct drawn_run *run)
     return divergence;
 }
 
-/* Each column is [the life's index, its process, its number at that process, its last place]. */
+/* Each column is [the incarnation's index, its process, its number at that process, its last place]. */
 static void add_orders(const struct drawn_run *run, cJSON *out)
 {
     size_t shown = 0;
 
     document_add_int(out, "parting", find_divergence(run));
     cJSON *list = cJSON_AddArrayToObject(out, "columns");
-    for (size_t i = 0; i < run->history->life_count && shown < COLUMNS_SHOWN; i++) {
-        const struct life *life = &run->history->lives[i];
-        if (run->history->processes[life->process].role == ROLE_REPLICA && run->columns[i].last > 0) {
+    for (size_t i = 0; i < run->history->incarnation_count && shown < COLUMNS_SHOWN; i++) {
+        const struct incarnation *incarnation = &run->history->incarnations[i];
+        if (run->history->processes[incarnation->process].role == ROLE_REPLICA && run->columns[i].last > 0) {
             shown++;
-            add_numbers(list, NULL, 4, (int64_t[]){i, life->process, life->number, run->columns[i].last});
+            add_numbers(list, NULL, 4,
+                        (int64_t[]){i, incarnation->process, incarnation->number, run->columns[i].last});
         }
     }
 }

@@ -259,22 +259,24 @@ static const char *suspect_machine(const struct drill *drill, const struct run_o
     return NULL;
 }
 
-static bool life_has_key(const struct history *history, const struct life *life, uint32_t key)
+static bool incarnation_has_key(const struct history *history, const struct incarnation *incarnation,
+                                uint32_t key)
 {
-    for (uint32_t position = 1; position <= life->delivery_count; position++) {
-        if (history->commands[life_command(history, life, position)].key == key) {
+    for (uint32_t position = 1; position <= incarnation->delivery_count; position++) {
+        if (history->commands[incarnation_command(history, incarnation, position)].key == key) {
             return true;
         }
     }
     return false;
 }
 
-/* Returns true if the second life delivered a command for each key of the first. */
-static bool rewrites_all_keys(const struct history *history, const struct life *first,
-                              const struct life *second)
+/* Returns true if the second incarnation delivered a command for each key of the first. */
+static bool rewrites_all_keys(const struct history *history, const struct incarnation *first,
+                              const struct incarnation *second)
 {
     for (uint32_t position = 1; position <= first->delivery_count; position++) {
-        if (!life_has_key(history, second, history->commands[life_command(history, first, position)].key)) {
+        if (!incarnation_has_key(history, second,
+                                 history->commands[incarnation_command(history, first, position)].key)) {
             return false;
         }
     }
@@ -295,12 +297,12 @@ static const char *suspect_luck(const struct drill *drill, const struct run_opti
     if (killed->role != ROLE_REPLICA) {
         return NULL;
     }
-    if (killed->lives[0].delivery_count == 0) {
+    if (killed->incarnations[0].delivery_count == 0) {
         return _("the killed replica had delivered nothing yet, so it had nothing to lose: run again");
     }
     /* A part that promises to survive may recover by delivering all commands again. */
     if (!part_plan_keeps(part_plan_find(run->part), PROMISE_NODE) &&
-        rewrites_all_keys(history, &killed->lives[0], killed->last_life)) {
+        rewrites_all_keys(history, &killed->incarnations[0], killed->last_incarnation)) {
         return _("after its restart, the killed replica received a write for each key that it had lost, so "
                  "it had nothing to recover");
     }

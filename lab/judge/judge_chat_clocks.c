@@ -96,7 +96,7 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
 
 /* ---- Lamport's condition ---- */
 
-/* A Lamport clock must not decrease within a life. */
+/* A Lamport clock must not decrease within an incarnation. */
 static void check_each_clock(const struct history *history, struct verdict *verdict)
 {
     uint32_t *last = names_new_none(history->process_count); /* by process: its previous transfer */
@@ -106,8 +106,9 @@ static void check_each_clock(const struct history *history, struct verdict *verd
         uint32_t process = history->events[transfer->event].process;
         const struct transfer_record *before =
             last[process] != HISTORY_NONE ? &history->transfers[last[process]] : transfer;
-        bool goes_back = transfer->clock < before->clock &&
-                         history_life_of(history, before->event) == history_life_of(history, transfer->event);
+        bool goes_back =
+            transfer->clock < before->clock && history_incarnation_of(history, before->event) ==
+                                                   history_incarnation_of(history, transfer->event);
         if (goes_back && verdict_break(verdict)) {
             verdict_explain(verdict, _("{1}'s clock went back from {2} to {3}"), the_writer(transfer->event),
                             the_count(before->clock), the_count(transfer->clock));

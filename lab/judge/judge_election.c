@@ -14,16 +14,16 @@ static bool is_choice(const struct history *history, const struct event *event)
     return event->kind == (history->logs_leader ? EVENT_LEADER : EVENT_DELIVER);
 }
 
-/* Returns the last choice in the process's last life, or else the first event of that life. */
+/* Returns the last choice in the process's last incarnation, or else the first event of that incarnation. */
 static uint32_t last_choice(const struct history *history, uint32_t process)
 {
-    const struct life *life = history->processes[process].last_life;
-    size_t at = life->event_count - 1;
+    const struct incarnation *incarnation = history->processes[process].last_incarnation;
+    size_t at = incarnation->event_count - 1;
 
-    while (at > 0 && !is_choice(history, &history->events[life->events[at]])) {
+    while (at > 0 && !is_choice(history, &history->events[incarnation->events[at]])) {
         at--;
     }
-    return life->events[at];
+    return incarnation->events[at];
 }
 
 static struct text trailing_digits(struct text name)

@@ -17,30 +17,32 @@ struct visits {
     size_t count, capacity;
 };
 
-/* Ends a visit that has no leave before the end of its life. */
-static void end_with_life(const struct history *history, const struct life *life, struct visit *visit)
+/* Ends a visit that has no leave before the end of its incarnation. */
+static void end_with_incarnation(const struct history *history, const struct incarnation *incarnation,
+                                 struct visit *visit)
 {
-    uint32_t last = life->events[life->event_count - 1];
+    uint32_t last = incarnation->events[incarnation->event_count - 1];
 
     /* A program that never logs a leave may have left long before its last line. */
-    if (history->logs_leave && !history->processes[life->process].truncated) {
+    if (history->logs_leave && !history->processes[incarnation->process].truncated) {
         visit->inside = last;
     }
     if (history->events[last].kind == EVENT_STOP) {
         visit->outside = last;
-    } else if (life->kill_event != HISTORY_NONE) {
-        visit->outside = life->kill_event;
-    } else if (life != history->processes[life->process].last_life) {
-        visit->outside = life[1].events[0];
+    } else if (incarnation->kill_event != HISTORY_NONE) {
+        visit->outside = incarnation->kill_event;
+    } else if (incarnation != history->processes[incarnation->process].last_incarnation) {
+        visit->outside = incarnation[1].events[0];
     }
 }
 
-static void add_visits(const struct history *history, const struct life *life, struct visits *visits)
+static void add_visits(const struct history *history, const struct incarnation *incarnation,
+                       struct visits *visits)
 {
     struct visit *open = NULL;
 
-    for (size_t i = 0; i < life->event_count; i++) {
-        uint32_t number = life->events[i];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        uint32_t number = incarnation->events[i];
         const struct event *event = &history->events[number];
         if (event->kind == history_entry_kind(history)) {
             open = memory_add(visits->items, visits->count, visits->capacity);
@@ -51,7 +53,7 @@ static void add_visits(const struct history *history, const struct life *life, s
         }
     }
     if (open != NULL && !history->trusted) {
-        end_with_life(history, life, open);
+        end_with_incarnation(history, incarnation, open);
     }
 }
 
@@ -149,8 +151,8 @@ void judge_exclusion(struct judging *judging, struct verdict *verdict)
     const struct history *history = judging->history;
     struct visits visits = {0};
 
-    for (size_t i = 0; i < history->life_count && history->about_exclusion; i++) {
-        add_visits(history, &history->lives[i], &visits);
+    for (size_t i = 0; i < history->incarnation_count && history->about_exclusion; i++) {
+        add_visits(history, &history->incarnations[i], &visits);
     }
     if (visits.count == 0) {
         verdict_exempt(verdict, _("no log has an enter event"));
@@ -174,18 +176,19 @@ static bool is_request(const struct history *history, const struct event *event)
            (event->kind == EVENT_SEND && history_entry_kind(history) == EVENT_DELIVER);
 }
 
-/* Returns the first request after the life's last entry, or HISTORY_NONE. A client may log one request for
- * each peer, so an entry answers all requests before it. */
-static uint32_t find_open_request(const struct history *history, const struct life *life, bool *asked)
+/* Returns the first request after the incarnation's last entry, or HISTORY_NONE. A client may log one request
+ * for each peer, so an entry answers all requests before it. */
+static uint32_t find_open_request(const struct history *history, const struct incarnation *incarnation,
+                                  bool *asked)
 {
     uint32_t open = HISTORY_NONE;
 
-    for (size_t i = 0; i < life->event_count; i++) {
-        const struct event *event = &history->events[life->events[i]];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        const struct event *event = &history->events[incarnation->events[i]];
         if (event->kind == history_entry_kind(history)) {
             open = HISTORY_NONE;
         } else if (is_request(history, event)) {
-            open = MIN(open, life->events[i]);
+            open = MIN(open, incarnation->events[i]);
             *asked = true;
         }
     }
@@ -200,10 +203,10 @@ void judge_entry(struct judging *judging, struct verdict *verdict)
 
     for (uint32_t p = 0; p < history->process_count && history->about_exclusion; p++) {
         const struct process *process = &history->processes[p];
-        if (process->life_count == 0) {
+        if (process->incarnation_count == 0) {
             continue;
         }
-        uint32_t request = find_open_request(history, process->last_life, &asked);
+        uint32_t request = find_open_request(history, process->last_incarnation, &asked);
         if (request == HISTORY_NONE || !process_is_correct(history, p)) {
             continue;
         }

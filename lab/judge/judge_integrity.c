@@ -23,13 +23,14 @@ static void explain_duplicate(struct verdict *verdict, uint32_t first, uint32_t 
 }
 
 /* A command in the installed state counts as delivered. */
-static void find_duplicates(struct judging *judging, const struct life *life, struct verdict *verdict)
+static void find_duplicates(struct judging *judging, const struct incarnation *incarnation,
+                            struct verdict *verdict)
 {
     const struct history *history = judging->history;
     uint32_t install = HISTORY_NONE;
 
-    for (size_t i = 0; i < life->event_count; i++) {
-        uint32_t number = life->events[i];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        uint32_t number = incarnation->events[i];
         const struct event *event = &history->events[number];
         if (event->kind == EVENT_RECOVER && event->seq != LOG_RECORD_NO_NUMBER) {
             install = number;
@@ -37,7 +38,7 @@ static void find_duplicates(struct judging *judging, const struct life *life, st
         if (event->kind != EVENT_DELIVER) {
             continue;
         }
-        uint32_t first = life_delivery(life, event->command);
+        uint32_t first = incarnation_delivery(incarnation, event->command);
         bool is_installed = install != HISTORY_NONE && event->seq != LOG_RECORD_NO_NUMBER &&
                             event->seq <= history->events[install].seq;
         if (first != number) {
@@ -61,8 +62,8 @@ static void find_duplicates(struct judging *judging, const struct life *life, st
 
 void judge_no_duplicates(struct judging *judging, struct verdict *verdict)
 {
-    for (size_t i = 0; i < judging->history->life_count; i++) {
-        find_duplicates(judging, &judging->history->lives[i], verdict);
+    for (size_t i = 0; i < judging->history->incarnation_count; i++) {
+        find_duplicates(judging, &judging->history->incarnations[i], verdict);
     }
     if (verdict->count == 0 && judging->history->has_copies) {
         verdict_doubt(verdict, _("a deliver line occurs twice: either the line or the delivery was repeated; "

@@ -13,24 +13,26 @@ struct missing {
     const struct event *sent;
 };
 
-/* ---- the end of a life ---- */
+/* ---- the end of an incarnation ---- */
 
-/* Returns true if the life crashed or stopped while a message may have been in transit. The message left at
- * `sent`, and was due at `due_us`. */
-static bool ends_in_transit(const struct life *life, const struct event *sent, int64_t due_us)
+/* Returns true if the incarnation crashed or stopped while a message may have been in transit. The message
+ * left at `sent`, and was due at `due_us`. */
+static bool ends_in_transit(const struct incarnation *incarnation, const struct event *sent, int64_t due_us)
 {
-    if (life == NULL || !(life->crashed || life->left)) {
+    if (incarnation == NULL || !(incarnation->crashed || incarnation->left)) {
         return false;
     }
-    int64_t end_us = life->crashed ? MAX(life->crashed_us, life->last_us) : life->last_us;
-    return sent->wall_us <= end_us && due_us + HISTORY_TRANSIT_US >= life->leaving_us;
+    int64_t end_us =
+        incarnation->crashed ? MAX(incarnation->crashed_us, incarnation->last_us) : incarnation->last_us;
+    return sent->wall_us <= end_us && due_us + HISTORY_TRANSIT_US >= incarnation->leaving_us;
 }
 
 /* Appends ": node2 was killed", and the consequence. */
-static void explain_end(const struct missing *missing, const struct life *life, const char *consequence)
+static void explain_end(const struct missing *missing, const struct incarnation *incarnation,
+                        const char *consequence)
 {
     buffer_add_string(&missing->verdict->story, ": ");
-    explain_crash(missing->verdict, life);
+    explain_crash(missing->verdict, incarnation);
     buffer_add_string(&missing->verdict->story, consequence);
 }
 
@@ -106,13 +108,14 @@ static bool blame_hold(const struct missing *missing)
 /* Returns true if the delay of this fault had not ended when its process crashed or began to stop. */
 static bool outlasts_process(const struct history *history, uint32_t fault)
 {
-    const struct life *life = history_life_of(history, fault);
+    const struct incarnation *incarnation = history_incarnation_of(history, fault);
     int64_t end_us = fault_end_us(&history->events[fault]);
 
-    if (life == NULL || history->events[fault].fault.delay_ms <= 0) {
+    if (incarnation == NULL || history->events[fault].fault.delay_ms <= 0) {
         return false;
     }
-    return (life->left && end_us >= life->leaving_us) || (life->crashed && end_us >= life->crashed_us);
+    return (incarnation->left && end_us >= incarnation->leaving_us) ||
+           (incarnation->crashed && end_us >= incarnation->crashed_us);
 }
 
 /* Returns the delay that still held the command when the process, or a sequencer on the way, ended; else
@@ -135,7 +138,7 @@ static uint32_t find_unfinished_delay(const struct history *history, uint32_t pr
         if (delayed == missing) {
             return number;
         }
-        if (ordered && history_life_of(history, number)->left &&
+        if (ordered && history_incarnation_of(history, number)->left &&
             delayed->sender_process == missing->sender_process && delayed->send_index < missing->send_index) {
             in_front = number;
         }
@@ -151,12 +154,12 @@ static bool blame_delay(const struct missing *missing)
     if (delay == HISTORY_NONE) {
         return false;
     }
-    const struct life *life = history_life_of(missing->history, delay);
+    const struct incarnation *incarnation = history_incarnation_of(missing->history, delay);
     explain_delay(verdict, delay, missing->command);
-    if (life->kill_event != HISTORY_NONE) {
+    if (incarnation->kill_event != HISTORY_NONE) {
         verdict_explain(verdict, _("; {1} was killed during that delay"), the_writer(delay));
-        verdict_cite(verdict, life->kill_event);
-    } else if (life->crashed) {
+        verdict_cite(verdict, incarnation->kill_event);
+    } else if (incarnation->crashed) {
         verdict_explain(verdict, _("; {1} crashed during that delay"), the_writer(delay));
     } else {
         verdict_explain(verdict, _("; {1} stopped before that time was over"), the_writer(delay));
@@ -184,20 +187,22 @@ static bool is_overtaken(const struct missing *missing)
 static bool blame_sequencer(const struct missing *missing)
 {
     const struct history *history = missing->history;
-    const struct life *ended = NULL;
+    const struct incarnation *ended = NULL;
 
     if (missing->record->delivery != HISTORY_NONE || is_overtaken(missing)) {
         return false;
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
-        const struct life *life = history->processes[p].last_life;
-        if (life == NULL || !text_is(history_text(history, history->processes[p].role_name), "sequencer")) {
+        const struct incarnation *incarnation = history->processes[p].last_incarnation;
+        if (incarnation == NULL ||
+            !text_is(history_text(history, history->processes[p].role_name), "sequencer")) {
             continue;
         }
-        if (!life->crashed && !(life->left && life->leaving_us < missing->sent->wall_us)) {
+        if (!incarnation->crashed &&
+            !(incarnation->left && incarnation->leaving_us < missing->sent->wall_us)) {
             return false; /* this one could have ordered the command */
         }
-        ended = life;
+        ended = incarnation;
     }
     if (ended != NULL) {
         explain_end(missing, ended, _(", so no node got the command with a number"));
@@ -230,12 +235,14 @@ static bool blame_broker(const struct missing *missing)
 static bool blame_sender(const struct missing *missing)
 {
     uint32_t send = missing->record->send_event;
-    const struct life *life = send != HISTORY_NONE ? history_life_of(missing->history, send) : NULL;
+    const struct incarnation *incarnation =
+        send != HISTORY_NONE ? history_incarnation_of(missing->history, send) : NULL;
 
-    if (life == NULL || !life->crashed || !ends_in_transit(life, missing->sent, missing->sent->wall_us)) {
+    if (incarnation == NULL || !incarnation->crashed ||
+        !ends_in_transit(incarnation, missing->sent, missing->sent->wall_us)) {
         return false;
     }
-    explain_end(missing, life, _(", and may not have finished sending the command"));
+    explain_end(missing, incarnation, _(", and may not have finished sending the command"));
     return true;
 }
 
@@ -249,19 +256,19 @@ static bool blame_receiver(const struct missing *missing)
     if (arrival == HISTORY_NONE) {
         return false;
     }
-    const struct life *life = history_life_of(history, arrival);
+    const struct incarnation *incarnation = history_incarnation_of(history, arrival);
     buffer_add_string(&missing->verdict->story, _(": the command arrived there, and was not applied"));
     verdict_cite(missing->verdict, arrival);
-    if (life->crashed) {
+    if (incarnation->crashed) {
         buffer_add_string(&missing->verdict->story, _("; then "));
-        explain_crash(missing->verdict, life);
+        explain_crash(missing->verdict, incarnation);
     }
     return true;
 }
 
 static bool blame_late_start(const struct missing *missing)
 {
-    const struct life *first = &missing->history->processes[missing->process].lives[0];
+    const struct incarnation *first = &missing->history->processes[missing->process].incarnations[0];
     int64_t slack_us = history_slack(missing->history, missing->sent->process, missing->process);
 
     if (missing->record->send_event == HISTORY_NONE || first->earliest_us == INT64_MAX ||
@@ -276,15 +283,16 @@ static bool blame_late_start(const struct missing *missing)
 
 static bool blame_absence(const struct missing *missing)
 {
-    const struct life *life = find_absence(missing->history, missing->process, missing->sent, SURELY_CRASHED);
+    const struct incarnation *incarnation =
+        find_absence(missing->history, missing->process, missing->sent, SURELY_CRASHED);
 
-    if (life == NULL) {
-        life = find_absence(missing->history, missing->process, missing->sent, SURELY_STOPPED);
+    if (incarnation == NULL) {
+        incarnation = find_absence(missing->history, missing->process, missing->sent, SURELY_STOPPED);
     }
-    if (life != NULL) {
-        explain_end(missing, life, _(", and the command was sent while it was down"));
+    if (incarnation != NULL) {
+        explain_end(missing, incarnation, _(", and the command was sent while it was down"));
     }
-    return life != NULL;
+    return incarnation != NULL;
 }
 
 static bool blame_end_in_transit(const struct missing *missing)
@@ -294,9 +302,10 @@ static bool blame_end_in_transit(const struct missing *missing)
     int64_t due_us =
         delay != HISTORY_NONE ? fault_end_us(&missing->history->events[delay]) : missing->sent->wall_us;
 
-    for (const struct life *life = log->lives; life <= log->last_life; life++) {
-        if (ends_in_transit(life, missing->sent, due_us)) {
-            explain_end(missing, life, _(", and the command may still have been on its way"));
+    for (const struct incarnation *incarnation = log->incarnations; incarnation <= log->last_incarnation;
+         incarnation++) {
+        if (ends_in_transit(incarnation, missing->sent, due_us)) {
+            explain_end(missing, incarnation, _(", and the command may still have been on its way"));
             return true;
         }
     }

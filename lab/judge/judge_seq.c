@@ -1,5 +1,5 @@
-/* Gap-free seq: commands and numbers match one to one, across crashes and epochs. Each life delivers the
- * numbers in sequence, except for those in an installed state. Epochs never decrease. */
+/* Gap-free seq: commands and numbers match one to one, across crashes and epochs. Each incarnation delivers
+ * the numbers in sequence, except for those in an installed state. Epochs never decrease. */
 #include "lab/judge/judge_parts.h"
 
 /* Returns a line with the command's number, preferably a delivery. */
@@ -137,14 +137,15 @@ static bool follows_unnumbered(const struct history *history, uint32_t event)
 }
 
 /* Checks a numbered delivery after the line `last`. Returns false if the log may lack earlier numbers. */
-static bool check_delivery(struct verdict *verdict, const struct life *life, uint32_t last, uint32_t number)
+static bool check_delivery(struct verdict *verdict, const struct incarnation *incarnation, uint32_t last,
+                           uint32_t number)
 {
     const struct history *history = verdict->history;
     const struct event *event = &history->events[number];
-    bool truncated = history->processes[life->process]
+    bool truncated = history->processes[incarnation->process]
                          .truncated; /* In a truncated log, a gap may only be a missing line. */
-    bool from_start = history->events[life->events[0]].kind == EVENT_START ||
-                      event->ordem_local == process_first_count(&history->processes[life->process]);
+    bool from_start = history->events[incarnation->events[0]].kind == EVENT_START ||
+                      event->ordem_local == process_first_count(&history->processes[incarnation->process]);
     int64_t lowest = history->numbered[0].seq;
     int64_t first = from_start ? lowest : event->seq;
     int64_t expected = last != HISTORY_NONE ? history->events[last].seq + 1 : first;
@@ -159,22 +160,22 @@ static bool check_delivery(struct verdict *verdict, const struct life *life, uin
     return first <= lowest && (lowest <= 1 || !follows_unnumbered(history, number));
 }
 
-/* Returns false if the log may lack numbers that the life delivered. */
-static bool check_life(struct verdict *verdict, const struct life *life)
+/* Returns false if the log may lack numbers that the incarnation delivered. */
+static bool check_incarnation(struct verdict *verdict, const struct incarnation *incarnation)
 {
     uint32_t last = HISTORY_NONE; /* the line with the previous number */
     uint32_t highest_epoch = HISTORY_NONE;
     bool whole = true;
 
-    for (size_t i = 0; i < life->event_count; i++) {
-        uint32_t number = life->events[i];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        uint32_t number = incarnation->events[i];
         const struct event *event = &verdict->history->events[number];
         if (event->kind == EVENT_RECOVER && event->seq != LOG_RECORD_NO_NUMBER) {
             last = number;
         } else if (event->kind != EVENT_DELIVER) {
             continue;
         } else if (event->seq != LOG_RECORD_NO_NUMBER) {
-            whole &= check_delivery(verdict, life, last, number);
+            whole &= check_delivery(verdict, incarnation, last, number);
             last = number;
         } else if (last == HISTORY_NONE && !verdict->history->trusted) {
             /* The line may have had seq 0, which the reader treats as no seq. */
@@ -204,10 +205,10 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
     for (size_t i = 0; i < history->numbered_count; i++) {
         check_epoch(verdict, &highest_epoch, history->commands[history->numbered[i].command].seq_event);
     }
-    for (size_t i = 0; i < history->life_count; i++) {
-        const struct process *process = &history->processes[history->lives[i].process];
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        const struct process *process = &history->processes[history->incarnations[i].process];
         if (process->logs_seq) {
-            whole &= check_life(verdict, &history->lives[i]);
+            whole &= check_incarnation(verdict, &history->incarnations[i]);
         } else if (process->delivery_count > 0) { /* other programs need not log numbers */
             whole = false;
         }

@@ -76,15 +76,15 @@ static void trace_client(struct tracer *tracer, const struct process *client)
     }
 }
 
-static void trace_server(struct tracer *tracer, const struct life *life)
+static void trace_server(struct tracer *tracer, const struct incarnation *incarnation)
 {
     struct drawn_run *run = tracer->run;
     uint32_t receipt = HISTORY_NONE;          /* the latest one */
     size_t first_copied = run->carried_count; /* by that receipt */
     size_t first_unacked = run->carried_count;
 
-    for (size_t i = 0; i < life->event_count; i++) {
-        uint32_t number = life->events[i];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        uint32_t number = incarnation->events[i];
         const struct event *line = &tracer->history->events[number];
 
         if (line->kind == EVENT_CHAT_RECEIVE) {
@@ -128,7 +128,7 @@ static uint32_t find_departure(const struct tracer *tracer, uint32_t receipt, ui
     if (is_step(tracer, receipt, "answer publication") && drawn[receipt].batch.count > 0) {
         uint32_t reply = replies[tracer->run->carried[drawn[receipt].batch.first]];
         bool has_waited = reply != HISTORY_NONE && drawn[reply].rank > drawn[send].rank &&
-                          history_life_of(history, reply) == history_life_of(history, send);
+                          history_incarnation_of(history, reply) == history_incarnation_of(history, send);
         return has_waited ? reply : send;
     }
     return send;
@@ -170,8 +170,8 @@ void drawn_run_trace_chat(struct drawn_run *run)
                             .batches = memory_new_zeroed(history->messages.count, sizeof(struct batch))};
 
     name_steps(&tracer);
-    for (size_t i = 0; i < history->life_count; i++) {
-        trace_server(&tracer, &history->lives[i]);
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        trace_server(&tracer, &history->incarnations[i]);
     }
     for (size_t p = 0; p < history->process_count; p++) {
         if (!history->processes[p].is_server) {

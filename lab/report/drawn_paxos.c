@@ -63,15 +63,15 @@ static bool are_counted_together(const struct history *history, uint32_t one, ui
     const struct event *b = &history->events[other];
 
     return a->kind == EVENT_VOTE && b->kind == EVENT_VOTE && a->vote.round == b->vote.round &&
-           history_life_of(history, one) == history_life_of(history, other);
+           history_incarnation_of(history, one) == history_incarnation_of(history, other);
 }
 
 /* A receiver that started after the sending has got a retransmission, and no line says when that left. */
 static bool was_running_at(const struct history *history, uint32_t receipt, uint32_t sending)
 {
-    const struct life *life = history_life_of(history, receipt);
+    const struct incarnation *incarnation = history_incarnation_of(history, receipt);
 
-    return life != NULL && life->start_us <= history_time(history, sending);
+    return incarnation != NULL && incarnation->start_us <= history_time(history, sending);
 }
 
 /* Links `steps[at]` to the steps before it, from `first` on. */
@@ -132,16 +132,17 @@ static void note_vote(const struct drawn_run *run, uint32_t vote, uint32_t *last
     }
 }
 
-static void link_deliveries(struct drawn_run *run, const struct life *life, uint32_t *last_votes)
+static void link_deliveries(struct drawn_run *run, const struct incarnation *incarnation,
+                            uint32_t *last_votes)
 {
-    for (size_t i = 0; i < life->event_count; i++) {
-        const struct event *line = &run->history->events[life->events[i]];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        const struct event *line = &run->history->events[incarnation->events[i]];
         if (line->kind == EVENT_VOTE) {
-            note_vote(run, life->events[i], last_votes);
+            note_vote(run, incarnation->events[i], last_votes);
         } else if (line->kind == EVENT_DELIVER || line->kind == EVENT_HOLD) {
             uint32_t vote = last_votes[line->command];
-            bool is_own = vote != HISTORY_NONE && history_life_of(run->history, vote) == life;
-            run->drawn[life->events[i]].cause = is_own ? vote : HISTORY_NONE;
+            bool is_own = vote != HISTORY_NONE && history_incarnation_of(run->history, vote) == incarnation;
+            run->drawn[incarnation->events[i]].cause = is_own ? vote : HISTORY_NONE;
         }
     }
 }
@@ -174,8 +175,8 @@ void drawn_run_trace_paxos(struct drawn_run *run)
         find_batches(run, &history->processes[p]);
     }
     link_steps(run);
-    for (size_t i = 0; i < history->life_count; i++) {
-        link_deliveries(run, &history->lives[i], last_votes);
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        link_deliveries(run, &history->incarnations[i], last_votes);
     }
     link_answers(run);
     free(last_votes);

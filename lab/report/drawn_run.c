@@ -148,24 +148,24 @@ static void trace_added_messages(struct drawn_run *run)
 
 /* ---- the run ---- */
 
-/* Gives each delivery of a life its place in that life's column. */
+/* Gives each delivery of an incarnation its place in that incarnation's column. */
 static void line_up(struct drawn_run *run, uint32_t number)
 {
     const struct history *history = run->history;
-    const struct life *life = &history->lives[number];
+    const struct incarnation *incarnation = &history->incarnations[number];
     struct order_column *column = &run->columns[number];
 
     column->comparable = true;
-    for (size_t i = 0; i < life->event_count; i++) {
-        const struct event *event = &history->events[life->events[i]];
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        const struct event *event = &history->events[incarnation->events[i]];
         if (event->kind != EVENT_DELIVER) {
             continue;
         }
         bool has_usable_seq = event->seq > column->last && event->seq <= (int64_t)history->command_count;
         column->last = has_usable_seq ? (uint32_t)event->seq : column->last + 1;
-        column->comparable &= life->number == 1 || event->seq != LOG_RECORD_NO_NUMBER;
-        run->drawn[life->events[i]].place = column->last;
-        run->drawn[life->events[i]].life = number;
+        column->comparable &= incarnation->number == 1 || event->seq != LOG_RECORD_NO_NUMBER;
+        run->drawn[incarnation->events[i]].place = column->last;
+        run->drawn[incarnation->events[i]].incarnation = number;
     }
 }
 
@@ -178,7 +178,7 @@ void drawn_run_open(struct drawn_run *run, const struct report *report)
     *run = (struct drawn_run){.report = report, .history = history, .price = price_of(history)};
     run->order = history_sort_events(history);
     run->drawn = memory_new_zeroed(history->event_count, sizeof *run->drawn);
-    run->columns = memory_new_zeroed(history->life_count, sizeof *run->columns);
+    run->columns = memory_new_zeroed(history->incarnation_count, sizeof *run->columns);
     run->short_commands = memory_new_zeroed(history->command_count, sizeof *run->short_commands);
     run->short_texts = memory_new_zeroed(history->texts.count, sizeof *run->short_texts);
     for (uint32_t rank = 0; rank < history->event_count; rank++) {
@@ -202,7 +202,7 @@ void drawn_run_open(struct drawn_run *run, const struct report *report)
     } else if (run->price.transport != TRANSPORT_CHAT && has_added_messages(history)) {
         trace_added_messages(run);
     }
-    for (uint32_t i = 0; i < history->life_count; i++) {
+    for (uint32_t i = 0; i < history->incarnation_count; i++) {
         line_up(run, i);
     }
 }

@@ -15,12 +15,12 @@ struct batch {
 };
 
 struct drawn_event {
-    uint32_t rank;  /* its position when the events are sorted by time */
-    uint32_t cause; /* an event, or HISTORY_NONE */
-    uint32_t place; /* for a delivery: its row in the table of orders, from 1 */
-    uint32_t life;  /* for a delivery: its index in `lives` */
-    bool repeated;  /* the message had arrived before */
-    bool lost;      /* the message never arrived */
+    uint32_t rank;        /* its position when the events are sorted by time */
+    uint32_t cause;       /* an event, or HISTORY_NONE */
+    uint32_t place;       /* for a delivery: its row in the table of orders, from 1 */
+    uint32_t incarnation; /* for a delivery: its index in `incarnations` */
+    bool repeated;        /* the message had arrived before */
+    bool lost;            /* the message never arrived */
 
     /* The lines about messages of Paxos, of the chat and between rules name no command. */
     struct batch batch; /* the commands that the message is about */
@@ -28,11 +28,11 @@ struct drawn_event {
     int64_t counter;    /* the chat: the Lamport time. A vote: its number at its receiver, from 1 */
 };
 
-/* The deliveries of one life, a column in the table of orders. A command's place is its seq, if it has
+/* The deliveries of one incarnation, a column in the table of orders. A command's place is its seq, if it has
  * one, so that a column that starts from an installed state lines up with the others. */
 struct order_column {
-    uint32_t last;   /* the last place; 0 for a life that delivered nothing */
-    bool comparable; /* it is a first life, or its places come from seq */
+    uint32_t last;   /* the last place; 0 for an incarnation that delivered nothing */
+    bool comparable; /* it is a first incarnation, or its places come from seq */
 };
 
 /* Maps a command or text of the run to its number in the current block. */
@@ -47,7 +47,7 @@ struct drawn_run {
     struct price price;
     struct drawn_event *drawn;           /* indexed by event; owned */
     uint32_t *order;                     /* events in the order of time; owned */
-    struct order_column *columns;        /* indexed by life; owned */
+    struct order_column *columns;        /* indexed by incarnation; owned */
     int64_t start_us, end_us;            /* the times of the first and the last event */
     struct short_number *short_commands; /* indexed by the command's number; owned */
     struct short_number *short_texts;    /* indexed by the text's number; owned */

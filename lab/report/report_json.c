@@ -118,13 +118,14 @@ static void add_outage(cJSON *document, const struct report *report)
 
 static void add_history(cJSON *document, const struct history *history)
 {
-    cJSON *lives = cJSON_AddObjectToObject(document, "lives");
+    cJSON *incarnations = cJSON_AddObjectToObject(document, "lives");
     cJSON *interventions = cJSON_AddArrayToObject(document, "interventions");
     cJSON *problems = cJSON_AddArrayToObject(document, "problems");
 
     for (uint32_t p = 0; p < history->process_count; p++) {
-        if (history->processes[p].life_count > 0) {
-            document_add_int(lives, history_process_name(history, p).bytes, history->processes[p].life_count);
+        if (history->processes[p].incarnation_count > 0) {
+            document_add_int(incarnations, history_process_name(history, p).bytes,
+                             history->processes[p].incarnation_count);
         }
     }
     for (size_t i = 0; i < history->intervention_count; i++) {

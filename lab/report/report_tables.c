@@ -178,14 +178,14 @@ static void print_differences(const struct page *page, size_t most)
 /* ---- orders ---- */
 
 /* Returns the command of a replica's next delivery, or HISTORY_NONE. `*next` counts the events that were
- * read. It reads only the first life, because the positions in later lives cannot be compared between
- * replicas. */
+ * read. It reads only the first incarnation, because the positions in later incarnations cannot be compared
+ * between replicas. */
 static uint32_t next_command(const struct report *report, uint32_t process, size_t *next)
 {
-    const struct life *life = &report->history.processes[process].lives[0];
+    const struct incarnation *incarnation = &report->history.processes[process].incarnations[0];
 
-    while (*next < life->event_count) {
-        const struct event *event = &report->history.events[life->events[(*next)++]];
+    while (*next < incarnation->event_count) {
+        const struct event *event = &report->history.events[incarnation->events[(*next)++]];
         if (event->kind == EVENT_DELIVER) {
             return event->command;
         }
@@ -283,8 +283,8 @@ static void print_race(struct page *page, const struct verdict *story)
     struct table table;
 
     for (size_t i = 0; i < story->evidence_count; i++) {
-        const struct life *life = history_life_of(story->history, story->evidence[i]);
-        if (life == NULL || life->number > 1) {
+        const struct incarnation *incarnation = history_incarnation_of(story->history, story->evidence[i]);
+        if (incarnation == NULL || incarnation->number > 1) {
             return;
         }
     }
@@ -319,7 +319,7 @@ static bool is_short_run(const struct report *report, size_t steps_max)
         for (size_t i = 0; i < process->event_count && steps <= steps_max; i++) {
             steps += event_is_step(&report->history, process->events[i]);
         }
-        if (steps > steps_max || process->life_count > 1) {
+        if (steps > steps_max || process->incarnation_count > 1) {
             return false;
         }
     }

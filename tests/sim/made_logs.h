@@ -50,7 +50,7 @@ void made_wait_ms(struct made_logs *made, unsigned ms);
 void made_line(struct made_logs *made, const char *node, const char *event, const char *rest, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Logs start and ready. A second start begins a new life of the node. */
+/* Logs start and ready. A second start begins a new incarnation of the node. */
 void made_start(struct made_logs *made, const char *node, const char *part, const char *role);
 void made_stop(struct made_logs *made, const char *node);
 void made_send(struct made_logs *made, const char *node, const struct made_command *command);

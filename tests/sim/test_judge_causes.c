@@ -166,7 +166,8 @@ static unsigned rate_example(const struct history *history, uint32_t a, uint32_t
     unsigned in_order = 0;
 
     for (unsigned n = 0; n < MADE_NODES; n++) {
-        in_order += life_position(&history->lives[n], a) < life_position(&history->lives[n], b);
+        in_order += incarnation_position(&history->incarnations[n], a) <
+                    incarnation_position(&history->incarnations[n], b);
     }
     if (in_order == 0 || in_order == MADE_NODES) {
         return 0;

@@ -289,7 +289,8 @@ static void a_send_that_was_lost_with_its_sender_is_no_creation(void **state)
     }
 }
 
-/* A subscriber has no lives, so the crash of another process does not excuse the loss of its command. */
+/* A subscriber has no incarnations, so the crash of another process does not excuse the loss of its
+ * command. */
 static void a_subscribers_send_is_owed_after_any_crash(void **state)
 {
     (void)state;

@@ -12,7 +12,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { NODES = 4, COMMANDS = 7, KEYS = 2, LIVES = 12, LINES = 256, NONE = -1 }; /* the limits of a run */
+enum {
+    NODES = 4,
+    COMMANDS = 7,
+    KEYS = 2,
+    INCARNATIONS = 12,
+    LINES = 256,
+    NONE = -1
+};                                   /* the limits of a run */
 enum { CLIENTS = NODES, LAB, LOGS }; /* the logs after the nodes' */
 enum mistake { NO_MISTAKE, SWAP, SKIP, REPEAT, ALTER, STALE_READ, MISTAKES };
 enum damage { NO_DAMAGE, SKEW, CUT_HEAD, CUT_TAIL, LOST_LINE, STILL_RUNNING, DAMAGES };
@@ -26,14 +33,14 @@ struct true_line {
 
 /* Commands are numbered in the order of their sending. Sets of commands are bit masks. */
 struct true_command {
-    int life, key;
+    int incarnation, key;
     bool is_get;
     int value;             /* written or read; 0 is "not set" */
     int invoked, answered; /* lines; `answered` is NONE without an "ok" */
     unsigned causes;
 };
 
-struct true_life {
+struct true_incarnation {
     int node, store[KEYS];
     int installed; /* the number of commands in the state that it began with */
     int delivered[2 * COMMANDS], count;
@@ -42,9 +49,9 @@ struct true_life {
 };
 
 struct true_node {
-    struct true_life *life; /* the latest; NULL before the node joins */
-    int joined;             /* the number of commands sent before it joined */
-    int next;               /* the next command to deliver */
+    struct true_incarnation *incarnation; /* the latest; NULL before the node joins */
+    int joined;                           /* the number of commands sent before it joined */
+    int next;                             /* the next command to deliver */
     unsigned has, sent;
 };
 
@@ -56,10 +63,10 @@ struct true_run {
     int64_t now_us;
     int step_us;
     struct true_node nodes[NODES];
-    struct true_life lives[LIVES];
+    struct true_incarnation incarnations[INCARNATIONS];
     struct true_command commands[COMMANDS];
     struct true_line lines[LINES];
-    int node_count, life_count, command_count, line_count;
+    int node_count, incarnation_count, command_count, line_count;
 };
 
 static int draw(struct true_run *run, int bound)
@@ -74,7 +81,7 @@ static bool is_in(unsigned commands, int command)
 
 static bool is_up(const struct true_node *node)
 {
-    return node->life != NULL && !node->life->killed;
+    return node->incarnation != NULL && !node->incarnation->killed;
 }
 
 /* ---- a run ---- */
@@ -91,7 +98,7 @@ static int add_line(struct true_run *run, enum event_kind kind, int node, int co
     assert_true(run->line_count < LINES);
     run->now_us += 1 + draw(run, run->step_us);
     run->lines[run->line_count] =
-        (struct true_line){kind, log, node, command, value, run->nodes[node].life->count, run->now_us};
+        (struct true_line){kind, log, node, command, value, run->nodes[node].incarnation->count, run->now_us};
     return run->line_count++;
 }
 
@@ -110,18 +117,18 @@ static void start_node(struct true_run *run, int n)
 {
     struct true_node *node = &run->nodes[n];
 
-    if (node->life == NULL) {
+    if (node->incarnation == NULL) {
         node->joined = node->next = run->command_count;
     }
-    node->life = &run->lives[run->life_count++];
-    *node->life = (struct true_life){.node = n, .knows = node->sent};
+    node->incarnation = &run->incarnations[run->incarnation_count++];
+    *node->incarnation = (struct true_incarnation){.node = n, .knows = node->sent};
     add_line(run, EVENT_START, n, NONE, 0);
     if (run->numbered && run->command_count > 0) {
-        node->life->installed = node->next = run->command_count;
+        node->incarnation->installed = node->next = run->command_count;
         for (int c = 0; c < run->command_count; c++) {
             node->has |= 1U << c;
             if (!run->commands[c].is_get) {
-                node->life->store[run->commands[c].key] = run->commands[c].value;
+                node->incarnation->store[run->commands[c].key] = run->commands[c].value;
             }
         }
         add_line(run, EVENT_RECOVER, n, NONE, run->command_count);
@@ -131,12 +138,13 @@ static void start_node(struct true_run *run, int n)
 
 static void send_command(struct true_run *run, int n)
 {
-    struct true_life *life = run->nodes[n].life;
+    struct true_incarnation *incarnation = run->nodes[n].incarnation;
     int c = run->command_count++;
     struct true_command *command = &run->commands[c];
 
-    *command =
-        (struct true_command){.life = (int)(life - run->lives), .answered = NONE, .causes = life->knows};
+    *command = (struct true_command){.incarnation = (int)(incarnation - run->incarnations),
+                                     .answered = NONE,
+                                     .causes = incarnation->knows};
     command->key = draw(run, KEYS);
     command->value = 1 + draw(run, 4);
     if (run->clients) {
@@ -144,27 +152,27 @@ static void send_command(struct true_run *run, int n)
         command->invoked = add_line(run, EVENT_INVOKE, n, c, command->value);
     }
     add_line(run, EVENT_SEND, n, c, command->value);
-    life->knows |= 1U << c;
+    incarnation->knows |= 1U << c;
     run->nodes[n].sent |= 1U << c;
 }
 
 static void deliver(struct true_run *run, int n, int c)
 {
-    struct true_life *life = run->nodes[n].life;
+    struct true_incarnation *incarnation = run->nodes[n].incarnation;
     struct true_command *command = &run->commands[c];
 
     if (!command->is_get) {
-        life->store[command->key] = makes_mistake(run, ALTER) ? 9 : command->value;
-        run->altered |= life->store[command->key] != command->value;
+        incarnation->store[command->key] = makes_mistake(run, ALTER) ? 9 : command->value;
+        run->altered |= incarnation->store[command->key] != command->value;
     }
-    life->delivered[life->count++] = c;
-    life->knows |= command->causes | 1U << c;
+    incarnation->delivered[incarnation->count++] = c;
+    incarnation->knows |= command->causes | 1U << c;
     run->nodes[n].has |= 1U << c;
-    add_line(run, EVENT_DELIVER, n, c, life->store[command->key]);
-    bool is_origin = life == &run->lives[command->life];
+    add_line(run, EVENT_DELIVER, n, c, incarnation->store[command->key]);
+    bool is_origin = incarnation == &run->incarnations[command->incarnation];
     if (run->clients && is_origin && command->answered == NONE) {
         if (command->is_get) {
-            command->value = makes_mistake(run, STALE_READ) ? draw(run, 5) : life->store[command->key];
+            command->value = makes_mistake(run, STALE_READ) ? draw(run, 5) : incarnation->store[command->key];
         }
         command->answered = add_line(run, EVENT_COMPLETE, n, c, command->value);
     }
@@ -182,7 +190,7 @@ static void deliver_next(struct true_run *run, int n)
         deliver(run, n, c);
     }
     if (makes_mistake(run, REPEAT)) {
-        deliver(run, n, node->life->delivered[draw(run, node->life->count)]);
+        deliver(run, n, node->incarnation->delivered[draw(run, node->incarnation->count)]);
     }
 }
 
@@ -194,11 +202,11 @@ static void play(struct true_run *run, int steps)
         struct true_node *node = &run->nodes[n];
         int choice = draw(run, 10);
         if (!is_up(node)) {
-            if (choice < 4 && run->life_count < LIVES) {
+            if (choice < 4 && run->incarnation_count < INCARNATIONS) {
                 start_node(run, n);
             }
         } else if (choice == 0 && run->crashes && n > 0) {
-            node->life->killed = true;
+            node->incarnation->killed = true;
             add_line(run, EVENT_KILL, n, NONE, 0);
         } else if (choice < 4 && run->command_count < COMMANDS) {
             send_command(run, n);
@@ -245,24 +253,26 @@ static void end_run(struct true_run *run)
 
 /* ---- brute force: the definitions of docs/guarantees.md ---- */
 
-static int position(const struct true_life *life, int command)
+static int position(const struct true_incarnation *incarnation, int command)
 {
-    for (int i = 0; i < life->count; i++) {
-        if (life->delivered[i] == command) {
+    for (int i = 0; i < incarnation->count; i++) {
+        if (incarnation->delivered[i] == command) {
             return i;
         }
     }
     return NONE;
 }
 
-static bool some_life_delivered(const struct true_run *run, int first, int second)
+static bool some_incarnation_delivered(const struct true_run *run, int first, int second)
 {
     bool found = false;
 
-    for (const struct true_life *life = run->lives; life < run->lives + run->life_count; life++) {
-        for (int i = 0; i < life->count; i++) {
-            bool counts = run->repeats_count ? life->delivered[i] == second : position(life, second) == i;
-            found |= counts && position(life, first) != NONE && position(life, first) < i;
+    for (const struct true_incarnation *incarnation = run->incarnations;
+         incarnation < run->incarnations + run->incarnation_count; incarnation++) {
+        for (int i = 0; i < incarnation->count; i++) {
+            bool counts =
+                run->repeats_count ? incarnation->delivered[i] == second : position(incarnation, second) == i;
+            found |= counts && position(incarnation, first) != NONE && position(incarnation, first) < i;
         }
     }
     return found;
@@ -272,11 +282,12 @@ static bool is_owed(const struct true_run *run, int c)
 {
     const struct true_command *command = &run->commands[c];
     bool acknowledged = command->answered != NONE;
-    bool sender_survived = !run->lives[command->life].killed;
+    bool sender_survived = !run->incarnations[command->incarnation].killed;
     bool owed = (acknowledged && !command->is_get) || (sender_survived && (acknowledged || !run->clients));
 
-    for (const struct true_life *life = run->lives; life < run->lives + run->life_count; life++) {
-        owed |= is_up(&run->nodes[life->node]) && position(life, c) != NONE;
+    for (const struct true_incarnation *incarnation = run->incarnations;
+         incarnation < run->incarnations + run->incarnation_count; incarnation++) {
+        owed |= is_up(&run->nodes[incarnation->node]) && position(incarnation, c) != NONE;
     }
     return owed;
 }
@@ -312,19 +323,21 @@ static void find_broken(const struct true_run *run, bool broken[GUARANTEE_COUNT]
 {
     for (int b = 0; b < run->command_count; b++) {
         for (int a = 0; a < b; a++) {
-            bool inverted = some_life_delivered(run, b, a);
-            bool same_sender =
-                run->lives[run->commands[a].life].node == run->lives[run->commands[b].life].node;
+            bool inverted = some_incarnation_delivered(run, b, a);
+            bool same_sender = run->incarnations[run->commands[a].incarnation].node ==
+                               run->incarnations[run->commands[b].incarnation].node;
             broken[GUARANTEE_FIFO] |= inverted && same_sender;
             broken[GUARANTEE_CAUSAL] |= inverted && is_in(run->commands[b].causes, a);
-            broken[GUARANTEE_TOTAL] |= inverted && some_life_delivered(run, a, b);
+            broken[GUARANTEE_TOTAL] |= inverted && some_incarnation_delivered(run, a, b);
         }
     }
 
-    for (const struct true_life *life = run->lives; life < run->lives + run->life_count; life++) {
-        for (int i = 0; i < life->count; i++) {
-            broken[GUARANTEE_NO_DUPLICATES] |= position(life, life->delivered[i]) != i;
-            broken[GUARANTEE_GAP_FREE] |= run->numbered && life->delivered[i] != life->installed + i;
+    for (const struct true_incarnation *incarnation = run->incarnations;
+         incarnation < run->incarnations + run->incarnation_count; incarnation++) {
+        for (int i = 0; i < incarnation->count; i++) {
+            broken[GUARANTEE_NO_DUPLICATES] |= position(incarnation, incarnation->delivered[i]) != i;
+            broken[GUARANTEE_GAP_FREE] |=
+                run->numbered && incarnation->delivered[i] != incarnation->installed + i;
         }
     }
 
@@ -333,7 +346,7 @@ static void find_broken(const struct true_run *run, bool broken[GUARANTEE_COUNT]
             broken[GUARANTEE_DELIVERY] |= is_owed(run, c) && !is_in(node->has, c);
         }
         for (int key = 0; is_up(node) && key < KEYS; key++) {
-            broken[GUARANTEE_CONVERGENCE] |= node->life->store[key] != run->lives[0].store[key];
+            broken[GUARANTEE_CONVERGENCE] |= node->incarnation->store[key] != run->incarnations[0].store[key];
         }
     }
 
@@ -361,7 +374,8 @@ static void write_command(struct buffer *out, const struct true_run *run, const 
 
     buffer_add_format(
         out, ",\"message_uuid\":\"c%d\",\"sender_id\":\"n%d\",\"command_type\":\"%s\",\"key\":\"k%d\"",
-        line->command, run->lives[command->life].node, command->is_get ? "GET" : "SET", command->key);
+        line->command, run->incarnations[command->incarnation].node, command->is_get ? "GET" : "SET",
+        command->key);
     bool has_value = command->is_get ? line->kind == EVENT_COMPLETE : line->kind != EVENT_COMPLETE;
     if (has_value) {
         write_value(out, line);
@@ -409,8 +423,8 @@ static bool leaves_trace(const struct true_run *run, const struct true_line *lin
 {
     bool delivered = false;
 
-    for (int i = 0; i < run->life_count; i++) {
-        delivered |= position(&run->lives[i], line->command) != NONE;
+    for (int i = 0; i < run->incarnation_count; i++) {
+        delivered |= position(&run->incarnations[i], line->command) != NONE;
     }
     return line->kind == EVENT_SEND ? delivered : line->kind != EVENT_RECOVER;
 }

@@ -95,7 +95,7 @@ static void a_restart_after_a_kill_begins_no_run(void **state)
 }
 
 /* A member gives up because the others start slowly, and is started again. */
-static void a_life_without_commands_is_no_run(void **state)
+static void a_incarnation_without_commands_is_no_run(void **state)
 {
     (void)state;
     struct made_logs made;
@@ -269,7 +269,7 @@ static void the_story_names_a_cause_only_if_a_line_proves_it(void **state)
 
 UNIT_MAIN(cmocka_unit_test(a_run_begins_where_all_were_down_and_numbers_begin_again),
           cmocka_unit_test(a_restart_after_a_kill_begins_no_run),
-          cmocka_unit_test(a_life_without_commands_is_no_run),
+          cmocka_unit_test(a_incarnation_without_commands_is_no_run),
           cmocka_unit_test(an_idle_process_does_not_split_a_run),
           cmocka_unit_test(a_process_that_knows_an_earlier_command_belongs_to_its_run),
           cmocka_unit_test(a_clients_log_may_hold_several_runs_too),

@@ -163,8 +163,8 @@ public class RuleMain {
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         private final Thread mainThread = Thread.currentThread();
         private InputStream line = InputStream.nullInputStream();
-        private String nextInit; // the first line of the next life, if it has been read
-        private boolean wasRead; // in this life of the node
+        private String nextInit; // the first line of the next incarnation, if it has been read
+        private boolean wasRead; // in this incarnation
         private boolean restarts;
 
         /** The first reader gets the events: either the library, or a loop of the rule itself. */
@@ -237,8 +237,8 @@ public class RuleMain {
 
     /* ---- the rule's classes ---- */
 
-    /** Loads the classes anew for one life of the node. Ordem.Json has no state, and stays compiled. */
-    private static class Life extends ClassLoader {
+    /** Loads the classes anew for one incarnation. Ordem.Json has no state, and stays compiled. */
+    private static class Incarnation extends ClassLoader {
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
             usesLogging |= name.startsWith("java.util.logging.");
@@ -253,7 +253,7 @@ public class RuleMain {
         }
     }
 
-    /** The source of UUID.randomUUID in a simulation, where a static id must be the same in each life. */
+    /** The source of UUID.randomUUID in a simulation, where a static id must not change at a restart. */
     public static class Entropy extends SecureRandomSpi {
         private static final long serialVersionUID = 1;
         private static final Random SOURCE = new Random();
@@ -324,13 +324,13 @@ public class RuleMain {
     }
 
     /** Calls the rule's `main`. Returns true if the node restarts. */
-    private static boolean runLife(String mainClass, Events events) throws IOException {
+    private static boolean runIncarnation(String mainClass, Events events) throws IOException {
         if (usesLogging) { // Java's loggers outlive the rule's classes; this closes their handlers
             java.util.logging.LogManager.getLogManager().readConfiguration();
         }
         Entropy.SOURCE.setSeed(Objects.hashCode(events.nextInit)); // that event names the node
         long earlierEvents = eventCount;
-        ClassLoader loader = events.restarts ? new Life() : ClassLoader.getSystemClassLoader();
+        ClassLoader loader = events.restarts ? new Incarnation() : ClassLoader.getSystemClassLoader();
         Thread.currentThread().setContextClassLoader(loader);
         try {
             Method main = loader.loadClass(mainClass).getDeclaredMethod("main", String[].class);
@@ -365,7 +365,7 @@ public class RuleMain {
         THREAD_WATCH.set(true);
         boolean restarts = mainClass != null;
         while (restarts) {
-            restarts = runLife(mainClass.getName(), events);
+            restarts = runIncarnation(mainClass.getName(), events);
         }
         boolean hasThreads = Thread.activeCount() > 2; // besides this one and the watchdog
         if (eventCount == 0 && !hasThreads) {

@@ -27,7 +27,7 @@ EVENT_SECONDS = 2  # of CPU time; an event takes less than a millisecond
 ALARM_SECONDS = int(os.environ.get("ORDEM_RULE_ALARM", 0))
 IS_SIMULATED = "ORDEM_RULE_SIMULATED" in os.environ
 WATCH_PATH = os.environ.get("ORDEM_RULE_WATCH", "")
-THREADS_MAX = 256 if ALARM_SECONDS > 0 else 16  # left by earlier lives; the sandbox of lab grade allows few
+THREADS_MAX = 256 if ALARM_SECONDS > 0 else 16  # left by earlier incarnations; lab grade allows few
 EXIT_RENEW = 75  # RULE_PROGRAM_RENEW
 STDOUT_NAMES = 1, "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"
 
@@ -234,11 +234,11 @@ def import_own_first(
     return python_import(name, globals, locals, fromlist, level)
 
 
-def forget_last_life() -> None:
+def forget_last_incarnation() -> None:
     """A restarted node has no global variables, and its loggers have no handlers."""
     for name in own_modules:
         sys.modules.pop(name, None)
-    sys.path[:] = dict.fromkeys(sys.path)  # the rule may add a folder in each life
+    sys.path[:] = dict.fromkeys(sys.path)  # the rule may add a folder in each incarnation
     sys.modules[PACKAGE] = ModuleType(PACKAGE)
     sys.modules[PACKAGE].__path__ = [FOLDER]
     if logging := sys.modules.get("logging"):
@@ -355,7 +355,7 @@ def input_without_prompt(prompt: object = "", /) -> str:
 
 
 class Events(io.FileIO):
-    """Standard input for one life of the node. The timers run from an event until the rule asks for the next.
+    """Standard input for one incarnation. The timers run from an event until the rule asks for the next.
 
     The first reader gets the events: either the library, or a loop of the file itself.
     """
@@ -461,10 +461,10 @@ def open_streams() -> None:
     vars(sys).update(stdin=stdin, __stdin__=stdin, stdout=stdout, __stdout__=stdout)
 
 
-def run_life(code: CodeType, init: bytes) -> bytes:
+def run_incarnation(code: CodeType, init: bytes) -> bytes:
     """Runs the rule's file from its first line. Returns the next "init" if the node restarts."""
     select.select([0], [], [])  # Output expects the first event there
-    forget_last_life()
+    forget_last_incarnation()
     open_streams()
     if machine is not None:
         machine.boot(init)
@@ -515,7 +515,7 @@ def main() -> None:
         init = sys.stdin.buffer.readline()
         put_back_init()
     set_timers(EVENT_SECONDS, 3 * ALARM_SECONDS)  # the node waits longer for the first answer
-    while init := run_life(code, init):
+    while init := run_incarnation(code, init):
         if _thread._count() > THREADS_MAX:
             os._exit(EXIT_RENEW)
 

@@ -20,7 +20,8 @@ static void handle_lock(struct chat_world *world, const struct chat_event *event
     }
     const struct chat_event answer = {.kind = EVENT_COORDINATION,
                                       .coordination = {.type = MESSAGE_LOCK, .lock = *lock}};
-    chat_send(world, CHAT_VOLUME, event->from, &answer)->life = event->life; /* a crash since then loses it */
+    chat_send(world, CHAT_VOLUME, event->from, &answer)->incarnation =
+        event->incarnation; /* a crash since then loses it */
 }
 
 void chat_volume_load(const struct chat_world *world, struct chat_server *server)
@@ -71,7 +72,7 @@ static void handle_commit(struct chat_world *world, struct chat_event *event)
         answer = (struct chat_event){.kind = EVENT_COMMIT, .commit = event->commit};
         *actions = (struct replication_actions){0};
     }
-    chat_send(world, CHAT_VOLUME, event->from, &answer)->life = event->life;
+    chat_send(world, CHAT_VOLUME, event->from, &answer)->incarnation = event->incarnation;
 }
 
 void chat_volume_handle(struct chat_world *world, struct chat_event *event)

@@ -27,7 +27,7 @@ static struct chat {
  * be NO_PROCESS. */
 static void start_dead_servers(unsigned except)
 {
-    uint64_t bits = random_mix(world.run->seed, world.processes[0].lives);
+    uint64_t bits = random_mix(world.run->seed, world.processes[0].incarnations);
 
     for (unsigned i = 0; i < world.count; i++) {
         unsigned server = (unsigned)((bits + i) % world.count);

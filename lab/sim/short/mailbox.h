@@ -79,8 +79,8 @@ struct mailbox {
     char input[MAILBOX_MESSAGE_MAX]; /* the event's line or message */
 };
 
-/* One life of a process, from its start to its death. */
-struct short_life {
+/* One incarnation of a process, from its start to its death. */
+struct short_incarnation {
     struct mailbox *mailbox;
     int socket;
     const char *role;
@@ -89,6 +89,6 @@ struct short_life {
 
 /* Runs the short program's `main` in this process. The script `compile` hides all other names of the short
  * program, because some of them are also names of the lab. */
-_Noreturn void inside_run(struct short_life life);
+_Noreturn void inside_run(struct short_incarnation incarnation);
 
 #endif

@@ -139,7 +139,7 @@ static bool is_routine(const struct packet *packet, unsigned to)
 
 void story_tell_arrival(const struct packet *packet, unsigned to, bool has_effect)
 {
-    bool is_old = packet->life != world.processes[packet->from].lives;
+    bool is_old = packet->incarnation != world.processes[packet->from].incarnations;
     const char *from = name_of(packet->from);
     char words[CONTENT_WORDS_SIZE];
 
@@ -251,7 +251,7 @@ void story_tell_start(unsigned process)
     const char *name = name_of(process);
     struct buffer files = {0};
 
-    if (!recorder.on || world.processes[process].lives == 0) {
+    if (!recorder.on || world.processes[process].incarnations == 0) {
         return;
     }
     story_note_change(process);

@@ -165,7 +165,7 @@ void story_show_files(unsigned process)
     struct listing listing;
     struct buffer content = {0};
 
-    if (world.processes[process].lives == 1) {
+    if (world.processes[process].incarnations == 1) {
         memset(hashes[process], 0, sizeof hashes[process]);
     }
     listing_read(&listing, process);

@@ -84,7 +84,7 @@ static bool is_written_file(int file)
 {
     struct stat status;
 
-    if (inside_life.mailbox->event.dies_at <= AFTER_FILE_CALL || file <= STDERR_FILENO) {
+    if (inside_incarnation.mailbox->event.dies_at <= AFTER_FILE_CALL || file <= STDERR_FILENO) {
         return false;
     }
     return fstat(file, &status) == 0 && S_ISREG(status.st_mode) &&

@@ -16,7 +16,7 @@
 
 int main(int argc, char **argv); /* the student's */
 
-struct short_life inside_life;
+struct short_incarnation inside_incarnation;
 
 static struct listener {
     inside_receiver *receive;
@@ -35,7 +35,8 @@ void inside_refuse(const char *mistake)
 
 void inside_give_up(const char *remedy)
 {
-    snprintf(inside_life.mailbox->unsupported, sizeof inside_life.mailbox->unsupported, "%s", remedy);
+    snprintf(inside_incarnation.mailbox->unsupported, sizeof inside_incarnation.mailbox->unsupported, "%s",
+             remedy);
     abort();
 }
 
@@ -45,14 +46,14 @@ void inside_give_up(const char *remedy)
  * later lines can explain why a process ends. */
 static void mark_printed(void)
 {
-    if (inside_life.mailbox->has_story) {
-        inside_life.mailbox->printed_at_act = (size_t)lseek(STDOUT_FILENO, 0, SEEK_END);
+    if (inside_incarnation.mailbox->has_story) {
+        inside_incarnation.mailbox->printed_at_act = (size_t)lseek(STDOUT_FILENO, 0, SEEK_END);
     }
 }
 
 static void report(struct act act, const char *bytes)
 {
-    struct mailbox *mailbox = inside_life.mailbox;
+    struct mailbox *mailbox = inside_incarnation.mailbox;
 
     if (act.length > MAILBOX_MESSAGE_MAX) {
         inside_give_up(_("A message has more than 64 KiB."));
@@ -71,7 +72,8 @@ static void report(struct act act, const char *bytes)
  * story. */
 void inside_remark(struct act act, const void *bytes)
 {
-    if (inside_life.mailbox->has_story && inside_life.mailbox->act_count < MAILBOX_ACTS_MAX / 16) {
+    if (inside_incarnation.mailbox->has_story &&
+        inside_incarnation.mailbox->act_count < MAILBOX_ACTS_MAX / 16) {
         report(act, bytes);
     }
 }
@@ -79,20 +81,20 @@ void inside_remark(struct act act, const void *bytes)
 /* This is a real kill -9: what the process has not flushed to its files is lost. */
 static void kill_self(void)
 {
-    inside_life.mailbox->has_killed_itself = true;
+    inside_incarnation.mailbox->has_killed_itself = true;
     raise(SIGKILL);
 }
 
 static void reach_kill_point(void)
 {
-    if (++kill_points == inside_life.mailbox->event.dies_at) {
+    if (++kill_points == inside_incarnation.mailbox->event.dies_at) {
         kill_self();
     }
 }
 
 void inside_after_file_call(const char *call)
 {
-    if (AFTER_FILE_CALL + ++file_calls == inside_life.mailbox->event.dies_at) {
+    if (AFTER_FILE_CALL + ++file_calls == inside_incarnation.mailbox->event.dies_at) {
         report((struct act){ACT_FILE_CALL, .length = strlen(call)}, call);
         kill_self();
     }
@@ -184,7 +186,7 @@ void inside_receive(const struct step_event *event)
 {
     const struct listener *listener = &listeners[event->listener];
 
-    listener->receive(listener->context, inside_life.mailbox->input, event->length, event->request);
+    listener->receive(listener->context, inside_incarnation.mailbox->input, event->length, event->request);
 }
 
 /* ---- steps ---- */
@@ -199,19 +201,19 @@ const struct step_event *inside_await_event(uint64_t timer_due_us)
 {
     char byte = 0;
 
-    inside_life.mailbox->timer_due_us = timer_due_us;
-    if (send(inside_life.socket, &byte, 1, 0) != 1 || read(inside_life.socket, &byte, 1) != 1) {
+    inside_incarnation.mailbox->timer_due_us = timer_due_us;
+    if (send(inside_incarnation.socket, &byte, 1, 0) != 1 || read(inside_incarnation.socket, &byte, 1) != 1) {
         _exit(EXIT_FAILURE); /* the engine has ended */
     }
     begin_step();
-    return &inside_life.mailbox->event;
+    return &inside_incarnation.mailbox->event;
 }
 
-void inside_run(struct short_life life)
+void inside_run(struct short_incarnation incarnation)
 {
-    char *arguments[] = {"./short", strdup(life.role), NULL};
+    char *arguments[] = {"./short", strdup(incarnation.role), NULL};
 
-    inside_life = life;
+    inside_incarnation = incarnation;
     begin_step();
     exit(main(2, arguments));
 }

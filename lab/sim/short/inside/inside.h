@@ -20,7 +20,7 @@
  * calls to them. They need no prototypes. */
 #pragma GCC diagnostic ignored "-Wmissing-prototypes"
 
-extern struct short_life inside_life;
+extern struct short_incarnation inside_incarnation;
 
 /* ---- inside.c ---- */
 

@@ -29,7 +29,7 @@ void uv_stop(uv_loop_t *loop)
 uint64_t uv_now(const uv_loop_t *loop)
 {
     (void)loop;
-    return inside_life.mailbox->now_us / 1000;
+    return inside_incarnation.mailbox->now_us / 1000;
 }
 
 void uv_update_time(uv_loop_t *loop)
@@ -39,12 +39,12 @@ void uv_update_time(uv_loop_t *loop)
 
 uint64_t uv_hrtime(void)
 {
-    return ++inside_life.mailbox->now_us * 1000;
+    return ++inside_incarnation.mailbox->now_us * 1000;
 }
 
 void uv_sleep(unsigned msec)
 {
-    inside_life.mailbox->now_us += msec * UINT64_C(1000);
+    inside_incarnation.mailbox->now_us += msec * UINT64_C(1000);
 }
 
 /* ---- timers ---- */
@@ -114,7 +114,7 @@ int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout, uint64_
 {
     const uint64_t longest_ms = UINT32_MAX; /* a negative time means never */
     uint64_t wait_us = (timeout < longest_ms ? timeout : longest_ms) * 1000;
-    uint64_t due_us = timeout > 0 ? inside_life.mailbox->now_us + wait_us : 0;
+    uint64_t due_us = timeout > 0 ? inside_incarnation.mailbox->now_us + wait_us : 0;
 
     if (handle->type != UV_TIMER) {
         inside_refuse(_("A timer was started before uv_timer_init, or before node_start."));
@@ -146,7 +146,7 @@ int uv_timer_again(uv_timer_t *handle)
 uint64_t uv_timer_get_due_in(const uv_timer_t *handle)
 {
     size_t place = find_timer(handle);
-    uint64_t now_us = inside_life.mailbox->now_us;
+    uint64_t now_us = inside_incarnation.mailbox->now_us;
 
     return place < running_count && running[place].due_us > now_us ? (running[place].due_us - now_us) / 1000
                                                                    : 0;
@@ -332,7 +332,7 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
 
         switch (event->kind) {
         case ON_LINE:
-            type_line(inside_life.mailbox->input, event->length);
+            type_line(inside_incarnation.mailbox->input, event->length);
             break;
         case ON_MESSAGE:
             inside_receive(event);

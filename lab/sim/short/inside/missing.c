@@ -8,7 +8,7 @@
 
 static _Noreturn void give_up(const char *function, const char *remedy)
 {
-    char text[sizeof inside_life.mailbox->unsupported];
+    char text[sizeof inside_incarnation.mailbox->unsupported];
 
     snprintf(text, sizeof text, _("It lacks %s. %s"), function, remedy);
     inside_give_up(text);

@@ -14,7 +14,7 @@
 
 static struct timespec read_clock(void)
 {
-    uint64_t now_us = ++inside_life.mailbox->now_us;
+    uint64_t now_us = ++inside_incarnation.mailbox->now_us;
 
     return (struct timespec){FIRST_SECOND + (time_t)(now_us / MILLION), (long)(now_us % MILLION) * 1000};
 }
@@ -53,20 +53,20 @@ time_t __wrap_time(time_t *out)
 
 int __wrap_usleep(unsigned us)
 {
-    inside_life.mailbox->now_us += us;
+    inside_incarnation.mailbox->now_us += us;
     return 0;
 }
 
 unsigned __wrap_sleep(unsigned seconds)
 {
-    inside_life.mailbox->now_us += (uint64_t)seconds * MILLION;
+    inside_incarnation.mailbox->now_us += (uint64_t)seconds * MILLION;
     return 0;
 }
 
 int __wrap_nanosleep(const struct timespec *time, struct timespec *rest)
 {
     (void)rest;
-    inside_life.mailbox->now_us += (uint64_t)time->tv_sec * MILLION + (uint64_t)time->tv_nsec / 1000;
+    inside_incarnation.mailbox->now_us += (uint64_t)time->tv_sec * MILLION + (uint64_t)time->tv_nsec / 1000;
     return 0;
 }
 
@@ -78,7 +78,7 @@ void inside_fill_randomly(void *bytes, size_t size)
     static bool is_seeded;
 
     if (!is_seeded) {
-        memcpy(state, &inside_life.seed, sizeof state);
+        memcpy(state, &inside_incarnation.seed, sizeof state);
         is_seeded = true;
     }
     for (size_t i = 0; i < size; i++) {
@@ -93,8 +93,8 @@ ssize_t __wrap_getrandom(void *bytes, size_t size, unsigned flags)
     return (ssize_t)size;
 }
 
-/* Each life has another id, as it has outside the simulation. */
+/* Each incarnation has another id, as it has outside the simulation. */
 pid_t __wrap_getpid(void)
 {
-    return FIRST_FREE_PID + (pid_t)(inside_life.seed % MILLION);
+    return FIRST_FREE_PID + (pid_t)(inside_incarnation.seed % MILLION);
 }

@@ -53,7 +53,7 @@ int zmq_errno(void)
 
 void *zmq_ctx_new(void)
 {
-    return &inside_life;
+    return &inside_incarnation;
 }
 
 void *zmq_socket(void *context, int type_)

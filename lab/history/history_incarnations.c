@@ -1,4 +1,4 @@
-/* Splits each node's log into lives, and finds the lives that ended in a crash. */
+/* Splits each node's log into incarnations, and finds the incarnations that ended in a crash. */
 #include "common/memory.h"
 #include "lab/history/history_steps.h"
 
@@ -8,74 +8,77 @@
 /* Logs are buffered: a crashed process may have lived this long after its last line. */
 #define UNFLUSHED_US 300000
 
-/* ---- one life ---- */
+/* ---- one incarnation ---- */
 
-/* Lists the first delivery of each command. The life's range of commands must be set. */
-static void index_deliveries(struct history *history, struct life *life)
+/* Lists the first delivery of each command. The incarnation's range of commands must be set. */
+static void index_deliveries(struct history *history, struct incarnation *incarnation)
 {
-    life->deliveries = memory_new(MIN(life->span, life->event_count) * sizeof *life->deliveries);
-    life->positions = memory_new_zeroed(life->span, sizeof *life->positions);
-    for (size_t i = 0; i < life->event_count; i++) {
-        const struct event *event = &history->events[life->events[i]];
-        if (event->kind == EVENT_DELIVER && life_position(life, event->command) == NOT_DELIVERED) {
-            life->deliveries[life->delivery_count++] = life->events[i];
-            life->positions[event->command - life->first_command] = life->delivery_count;
+    incarnation->deliveries =
+        memory_new(MIN(incarnation->span, incarnation->event_count) * sizeof *incarnation->deliveries);
+    incarnation->positions = memory_new_zeroed(incarnation->span, sizeof *incarnation->positions);
+    for (size_t i = 0; i < incarnation->event_count; i++) {
+        const struct event *event = &history->events[incarnation->events[i]];
+        if (event->kind == EVENT_DELIVER &&
+            incarnation_position(incarnation, event->command) == NOT_DELIVERED) {
+            incarnation->deliveries[incarnation->delivery_count++] = incarnation->events[i];
+            incarnation->positions[event->command - incarnation->first_command] = incarnation->delivery_count;
             if (history->commands[event->command].delivery == HISTORY_NONE) {
-                history->commands[event->command].delivery = life->events[i];
+                history->commands[event->command].delivery = incarnation->events[i];
             }
         }
     }
 }
 
-/* Adds the life that consists of the process's events from `first` to before `end`. */
-static void add_life(struct history *history, uint32_t process, size_t first, size_t end)
+/* Adds the incarnation that consists of the process's events from `first` to before `end`. */
+static void add_incarnation(struct history *history, uint32_t process, size_t first, size_t end)
 {
     struct process *log = &history->processes[process];
-    struct life life = {.process = process,
-                        .number = ++log->life_count,
-                        .events = log->events + first,
-                        .event_count = end - first,
-                        .start_us = history_time(history, log->events[first]),
-                        .last_us = history_time(history, log->events[end - 1]),
-                        .ready_us = INT64_MAX,
-                        .leaving_us = history_time(history, log->events[end - 1]),
-                        .kill_event = HISTORY_NONE,
-                        .first_command = UINT32_MAX};
+    struct incarnation incarnation = {.process = process,
+                                      .number = ++log->incarnation_count,
+                                      .events = log->events + first,
+                                      .event_count = end - first,
+                                      .start_us = history_time(history, log->events[first]),
+                                      .last_us = history_time(history, log->events[end - 1]),
+                                      .ready_us = INT64_MAX,
+                                      .leaving_us = history_time(history, log->events[end - 1]),
+                                      .kill_event = HISTORY_NONE,
+                                      .first_command = UINT32_MAX};
     uint32_t last_command = 0;
 
-    for (size_t i = 0; i < life.event_count; i++) {
-        const struct event *event = &history->events[life.events[i]];
+    for (size_t i = 0; i < incarnation.event_count; i++) {
+        const struct event *event = &history->events[incarnation.events[i]];
         bool acts = event->kind == EVENT_DELIVER || event->kind == EVENT_SEND;
         bool ready = log->logs_ready ? event->kind == EVENT_READY : acts;
-        if (ready && life.ready_us == INT64_MAX) {
-            life.ready_us = event->wall_us;
+        if (ready && incarnation.ready_us == INT64_MAX) {
+            incarnation.ready_us = event->wall_us;
         }
         if (event->kind == EVENT_DELIVER) {
-            life.first_command = MIN(life.first_command, event->command);
+            incarnation.first_command = MIN(incarnation.first_command, event->command);
             last_command = MAX(last_command, event->command);
-            life.span = last_command - life.first_command + 1;
+            incarnation.span = last_command - incarnation.first_command + 1;
         } else if (event->kind == EVENT_STOP) {
-            life.crashed = event->stop.failed;
-            life.left = !life.crashed;
+            incarnation.crashed = event->stop.failed;
+            incarnation.left = !incarnation.crashed;
         } else if (event->kind == EVENT_RECOVER) {
             log->installed = MAX(log->installed, event->seq);
         } else if (event_has_link(event) && event->link.change == LINK_LEAVING) {
-            life.leaving_us = MIN(life.leaving_us, event->wall_us);
+            incarnation.leaving_us = MIN(incarnation.leaving_us, event->wall_us);
         }
     }
-    /* If the ready line is missing, the life may have been ready as soon as it started. */
+    /* If the ready line is missing, the incarnation may have been ready as soon as it started. */
     bool lacks_ready = !log->logs_ready;
-    if (life.ready_us == INT64_MAX) {
-        lacks_ready = !history->logs_ready || life.left;
+    if (incarnation.ready_us == INT64_MAX) {
+        lacks_ready = !history->logs_ready || incarnation.left;
     }
-    life.earliest_us = life.ready_us;
+    incarnation.earliest_us = incarnation.ready_us;
     if (lacks_ready) {
-        life.earliest_us = log->starts > 0 ? life.start_us : INT64_MIN / 2;
+        incarnation.earliest_us = log->starts > 0 ? incarnation.start_us : INT64_MIN / 2;
     }
-    log->ready_us = MIN(log->ready_us, life.ready_us);
-    log->earliest_us = MIN(log->earliest_us, life.earliest_us);
-    index_deliveries(history, &life);
-    *memory_add(history->lives, history->life_count, history->life_capacity) = life;
+    log->ready_us = MIN(log->ready_us, incarnation.ready_us);
+    log->earliest_us = MIN(log->earliest_us, incarnation.earliest_us);
+    index_deliveries(history, &incarnation);
+    *memory_add(history->incarnations, history->incarnation_count, history->incarnation_capacity) =
+        incarnation;
 }
 
 /* ---- repeated lines ---- */
@@ -140,9 +143,9 @@ static void drop_copies(struct history *history, struct process *log)
 
 /* ---- restarts ---- */
 
-/* Returns true if a delivery reuses an `ordem_local` of the current life: the process restarted without a
- * start line. If the process logs other starts, its log is truncated. `counted` maps each `ordem_local` to
- * its last delivery. */
+/* Returns true if a delivery reuses an `ordem_local` of the current incarnation: the process restarted
+ * without a start line. If the process logs other starts, its log is truncated. `counted` maps each
+ * `ordem_local` to its last delivery. */
 static bool restarts_unlogged(struct history *history, struct process *log, uint32_t *counted, size_t room,
                               uint32_t first, uint32_t number)
 {
@@ -161,7 +164,7 @@ static bool restarts_unlogged(struct history *history, struct process *log, uint
     return again;
 }
 
-/* A life without a start line begins at the ready or recover line before its first delivery. */
+/* An incarnation without a start line begins at the ready or recover line before its first delivery. */
 static size_t find_beginning(const struct history *history, const struct process *log, size_t delivery)
 {
     size_t beginning = delivery;
@@ -178,7 +181,7 @@ static size_t find_beginning(const struct history *history, const struct process
     return beginning;
 }
 
-static void split_into_lives(struct history *history, uint32_t process)
+static void split_into_incarnations(struct history *history, uint32_t process)
 {
     struct process *log = &history->processes[process];
     size_t room = log->delivery_count + 1;
@@ -191,13 +194,13 @@ static void split_into_lives(struct history *history, uint32_t process)
         bool unlogged = restarts_unlogged(history, log, counted, room, log->events[first], number);
         if (i > 0 && (unlogged || history->events[number].kind == EVENT_START)) {
             size_t end = unlogged ? find_beginning(history, log, i) : i;
-            add_life(history, process, first, end);
+            add_incarnation(history, process, first, end);
             first = end;
         }
     }
-    add_life(history, process, first, log->event_count);
+    add_incarnation(history, process, first, log->event_count);
     free(counted);
-    struct life *last = &history->lives[history->life_count - 1];
+    struct incarnation *last = &history->incarnations[history->incarnation_count - 1];
     last->last_us = MAX(last->last_us, log->last_us);
 }
 
@@ -208,19 +211,20 @@ static bool shares_clock(const struct history *history, uint32_t event, uint32_t
     return history->processes[history->events[event].process].clock == history->processes[process].clock;
 }
 
-/* A kill ends the life that was running at that time. If the lab has another clock, kills and lives are
- * matched in order. */
+/* A kill ends the incarnation that was running at that time. If the lab has another clock, kills and
+ * incarnations are matched in order. */
 static void match_kill(struct history *history, uint32_t process, uint32_t event)
 {
     const struct process *log = &history->processes[process];
-    struct life *killed = NULL;
+    struct incarnation *killed = NULL;
 
-    for (struct life *life = log->lives; life <= log->last_life; life++) {
-        bool next_in_turn = killed == NULL && !life->left && life->kill_event == HISTORY_NONE;
-        bool has_started = life->start_us <= history_time(history, event);
+    for (struct incarnation *incarnation = log->incarnations; incarnation <= log->last_incarnation;
+         incarnation++) {
+        bool next_in_turn = killed == NULL && !incarnation->left && incarnation->kill_event == HISTORY_NONE;
+        bool has_started = incarnation->start_us <= history_time(history, event);
         bool matches = shares_clock(history, event, process) ? has_started : next_in_turn;
         if (matches) {
-            killed = life;
+            killed = incarnation;
         }
     }
     if (killed != NULL && !killed->left) {
@@ -235,7 +239,7 @@ static void match_interventions(struct history *history)
         struct intervention *intervention = &history->interventions[i];
         const struct event *event = &history->events[intervention->event];
         uint32_t process = history_find_process(history, event->target);
-        bool known = process != NAMES_NONE && history->processes[process].life_count > 0;
+        bool known = process != NAMES_NONE && history->processes[process].incarnation_count > 0;
         intervention->process = known ? process : HISTORY_NONE;
         if (known && event->kind == EVENT_KILL) {
             match_kill(history, process, intervention->event);
@@ -243,12 +247,12 @@ static void match_interventions(struct history *history)
     }
 }
 
-/* Applies --killed NAME: the last life of that process counts as crashed. Only the user can know that,
+/* Applies --killed NAME: the last incarnation of that process counts as crashed. Only the user can know that,
  * because the log of a killed process looks like a truncated one. */
 static void declare_kill(struct history *history, const char *name)
 {
     uint32_t process = names_find(&history->process_names, text_of(name));
-    struct life *last = process != NAMES_NONE ? history->processes[process].last_life : NULL;
+    struct incarnation *last = process != NAMES_NONE ? history->processes[process].last_incarnation : NULL;
 
     if (last == NULL) {
         history_add_problem(history, HISTORY_NONE, false,
@@ -263,20 +267,22 @@ static void declare_kill(struct history *history, const char *name)
     }
 }
 
-/* Estimates when the life ended. Marks it as crashed if its process started again without a stop. */
-static void date_crash(struct history *history, struct life *life)
+/* Estimates when the incarnation ended. Marks it as crashed if its process started again without a stop. */
+static void date_crash(struct history *history, struct incarnation *incarnation)
 {
-    bool timed = life->kill_event != HISTORY_NONE && shares_clock(history, life->kill_event, life->process);
+    bool timed = incarnation->kill_event != HISTORY_NONE &&
+                 shares_clock(history, incarnation->kill_event, incarnation->process);
 
-    life->crashed_us = timed ? history_time(history, life->kill_event) : life->last_us + UNFLUSHED_US;
-    if (life != history->processes[life->process].last_life) {
-        life->crashed |= !life->left;
-        life->crashed_us = MIN(life->crashed_us, life[1].start_us);
+    incarnation->crashed_us =
+        timed ? history_time(history, incarnation->kill_event) : incarnation->last_us + UNFLUSHED_US;
+    if (incarnation != history->processes[incarnation->process].last_incarnation) {
+        incarnation->crashed |= !incarnation->left;
+        incarnation->crashed_us = MIN(incarnation->crashed_us, incarnation[1].start_us);
     }
-    history->processes[life->process].has_crashed |= life->crashed;
+    history->processes[incarnation->process].has_crashed |= incarnation->crashed;
 }
 
-void history_find_lives(struct history *history)
+void history_find_incarnations(struct history *history)
 {
     for (uint32_t p = 0; p < history->process_count; p++) {
         struct process *process = &history->processes[p];
@@ -285,22 +291,22 @@ void history_find_lives(struct history *history)
         }
         if (process->role == ROLE_REPLICA || process->role == ROLE_AUXILIARY) {
             drop_copies(history, process);
-            split_into_lives(history, p);
+            split_into_incarnations(history, p);
         }
     }
     /* The array has its final size now, so pointers into it stay valid. */
-    for (size_t i = 0; i < history->life_count; i++) {
-        struct process *process = &history->processes[history->lives[i].process];
-        process->last_life = &history->lives[i];
-        if (process->lives == NULL) {
-            process->lives = process->last_life;
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        struct process *process = &history->processes[history->incarnations[i].process];
+        process->last_incarnation = &history->incarnations[i];
+        if (process->incarnations == NULL) {
+            process->incarnations = process->last_incarnation;
         }
     }
     match_interventions(history);
     for (const char *const *name = history->killed; name != NULL && *name != NULL; name++) {
         declare_kill(history, *name);
     }
-    for (size_t i = 0; i < history->life_count; i++) {
-        date_crash(history, &history->lives[i]);
+    for (size_t i = 0; i < history->incarnation_count; i++) {
+        date_crash(history, &history->incarnations[i]);
     }
 }

@@ -1,4 +1,4 @@
-/* Nodes that crash and restart, in scripted logs: their final states, and orders within one life. */
+/* Nodes that crash and restart, in scripted logs: their final states, and orders within one incarnation. */
 #include "tests/sim/made_expect.h"
 #include "tests/unit/unit.h"
 
@@ -100,12 +100,12 @@ static void a_different_count_of_keys_leaves_convergence_unknown(void **state)
 
 /* ---- orders ---- */
 
-static void orders_are_judged_within_one_life(void **state)
+static void orders_are_judged_within_one_incarnation(void **state)
 {
     (void)state;
     struct made_logs made;
 
-    for (int same_life = 0; same_life < 2; same_life++) {
+    for (int same_incarnation = 0; same_incarnation < 2; same_incarnation++) {
         made_start_all(&made, "parte2");
         made_set_safely(&made, &unnumbered[0]);
         made_set_safely(&made, &unnumbered[1]);
@@ -114,13 +114,13 @@ static void orders_are_judged_within_one_life(void **state)
             made_deliver(&made, made_nodes[i], &unnumbered[1]);
         }
         made_deliver(&made, "node3", &unnumbered[1]);
-        if (!same_life) {
+        if (!same_incarnation) {
             made_lab(&made, "kill", "node3");
             made_start(&made, "node3", "parte2", "node");
         }
         made_deliver(&made, "node3", &unnumbered[0]);
         made_stop_all(&made);
-        enum outcome expected = same_life ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
+        enum outcome expected = same_incarnation ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
         made_expect(&made, GUARANTEE_FIFO, expected);
         made_expect(&made, GUARANTEE_CAUSAL, expected);
         made_expect(&made, GUARANTEE_TOTAL, expected);
@@ -233,7 +233,7 @@ UNIT_MAIN(cmocka_unit_test(messages_between_rules_cause_no_unknown_verdict),
           cmocka_unit_test(an_installed_state_counts_as_its_commands),
           cmocka_unit_test(an_installed_state_that_no_log_explains_is_not_guessed),
           cmocka_unit_test(a_different_count_of_keys_leaves_convergence_unknown),
-          cmocka_unit_test(orders_are_judged_within_one_life),
+          cmocka_unit_test(orders_are_judged_within_one_incarnation),
           cmocka_unit_test(a_crash_ends_causal_dependencies),
           cmocka_unit_test(a_sequencer_is_no_replica_and_no_sender),
           cmocka_unit_test(forwarding_a_command_does_not_change_its_sender))
