@@ -284,7 +284,7 @@ enum race_outcome race_screen_end(const struct containers *group, const struct r
                             STRING_OF(_("%s promises \"%s\", and it broke that promise."), group->plan->name,
                                       guarantee_title(broken)));
         page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(broken),
-                         buffer_text(&report->judgement.verdicts[broken].story));
+                         buffer_text(&report->judgement.verdicts[broken].explanation));
         return RACE_NOT_AS_PROMISED;
     }
     fputc('\n', page->out);

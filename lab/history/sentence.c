@@ -4,117 +4,117 @@
 
 #define VALUE_MAX 60 /* bytes; longer values are shortened */
 
-void sentence_add_parts(struct buffer *story, const struct history *history, const char *clause,
+void sentence_add_parts(struct buffer *out, const struct history *history, const char *clause,
                         const struct sentence_part *parts)
 {
     for (const char *c = clause; *c != '\0'; c++) {
         if (*c != '{') {
-            buffer_add_char(story, *c);
+            buffer_add_char(out, *c);
             continue;
         }
         const struct sentence_part *part = &parts[c[1] - '1']; /* "{1}" to "{9}" */
         if (part->describe != NULL) {
-            part->describe(story, history, part->number);
+            part->describe(out, history, part->number);
         } else {
-            buffer_add_text(story, part->text);
+            buffer_add_text(out, part->text);
         }
         c += 2;
     }
 }
 
-void describe_count(struct buffer *story, const struct history *history, int64_t count)
+void describe_count(struct buffer *out, const struct history *history, int64_t count)
 {
     (void)history;
-    buffer_add_int(story, count);
+    buffer_add_int(out, count);
 }
 
-void describe_name(struct buffer *story, const struct history *history, int64_t text)
+void describe_name(struct buffer *out, const struct history *history, int64_t text)
 {
-    buffer_add_text(story, history_text(history, text));
+    buffer_add_text(out, history_text(history, text));
 }
 
-void describe_value(struct buffer *story, const struct history *history, int64_t value)
+void describe_value(struct buffer *out, const struct history *history, int64_t value)
 {
     struct text text = history_text(history, value);
 
     if (text.length <= VALUE_MAX) {
-        buffer_add_text(story, text);
+        buffer_add_text(out, text);
         return;
     }
-    buffer_add_text(story, text_cut(text, VALUE_MAX - strlen("...")));
-    buffer_add_string(story, "...");
+    buffer_add_text(out, text_cut(text, VALUE_MAX - strlen("...")));
+    buffer_add_string(out, "...");
 }
 
-void describe_process(struct buffer *story, const struct history *history, int64_t process)
+void describe_process(struct buffer *out, const struct history *history, int64_t process)
 {
-    describe_name(story, history, history->processes[process].name);
+    describe_name(out, history, history->processes[process].name);
 }
 
-void describe_writer(struct buffer *story, const struct history *history, int64_t event)
+void describe_writer(struct buffer *out, const struct history *history, int64_t event)
 {
-    describe_process(story, history, history->events[event].process);
+    describe_process(out, history, history->events[event].process);
 }
 
 /* `record` has the fields of the command. Without any field, the command's id names it. */
-static void describe_record(struct buffer *story, const struct history *history, uint32_t command,
+static void describe_record(struct buffer *out, const struct history *history, uint32_t command,
                             const struct command_record *record)
 {
     struct text id = names_text(&history->uuids, command);
 
     if (!command_has_content(record) && id.length > 0) {
-        buffer_add_text(story, text_cut(id, VALUE_MAX));
+        buffer_add_text(out, text_cut(id, VALUE_MAX));
         return;
     }
     if (record->type_name == NAMES_NONE) {
-        buffer_add_string(story, _("command"));
+        buffer_add_string(out, _("command"));
     } else {
-        describe_name(story, history, record->type_name);
+        describe_name(out, history, record->type_name);
     }
     if (record->key != NAMES_NONE) {
-        buffer_add_char(story, ' ');
-        describe_name(story, history, record->key);
+        buffer_add_char(out, ' ');
+        describe_name(out, history, record->key);
     }
     if (record->value != NAMES_NONE) {
-        buffer_add_char(story, '=');
-        describe_value(story, history, record->value);
+        buffer_add_char(out, '=');
+        describe_value(out, history, record->value);
     }
 }
 
-void describe_command(struct buffer *story, const struct history *history, int64_t command)
+void describe_command(struct buffer *out, const struct history *history, int64_t command)
 {
-    describe_record(story, history, command, &history->commands[command]);
+    describe_record(out, history, command, &history->commands[command]);
 }
 
-void describe_logged(struct buffer *story, const struct history *history, int64_t event)
+void describe_logged(struct buffer *out, const struct history *history, int64_t event)
 {
-    describe_record(story, history, history->events[event].command, history_command_at(history, event));
+    describe_record(out, history, history->events[event].command, history_command_at(history, event));
 }
 
-void describe_kept_write(struct buffer *story, const struct history *history, int64_t event)
+void describe_kept_write(struct buffer *out, const struct history *history, int64_t event)
 {
     const struct event *line = &history->events[event];
     const struct command_record write = {.type_name = line->kept.type_name,
                                          .key = line->kept.key,
                                          .value = line->kept.value};
 
-    describe_record(story, history, HISTORY_NONE, &write);
+    describe_record(out, history, HISTORY_NONE, &write);
 }
 
-void describe_place(struct buffer *story, const struct history *history, int64_t event)
+void describe_place(struct buffer *out, const struct history *history, int64_t event)
 {
     const struct event *line = &history->events[event];
 
-    sentence_add(story, history, line->command != HISTORY_NONE ? _("number {1} ({2})") : _("number {1}"),
+    sentence_add(out, history, line->command != HISTORY_NONE ? _("number {1} ({2})") : _("number {1}"),
                  the_count(line->seq), the_command(line->command));
 }
 
-void describe_intervention(struct buffer *story, const struct history *history, uint32_t event)
+void describe_intervention(struct buffer *out, const struct history *history, uint32_t event)
 {
     const struct event *line = &history->events[event];
 
     if (event_is_intervention(line) || line->kind == EVENT_LEADER) {
-        describe_name(story, history, line->target);
+        describe_name(out, history, line->target);
     } else if (line->kind == EVENT_RECOVER && line->recover.installed) {
-        sentence_add(story, history, _("from {1}"), the_name(line->recover.from));
+        sentence_add(out, history, _("from {1}"), the_name(line->recover.from));
     }
 }

@@ -7,7 +7,7 @@
 /* An argument of a sentence. `describe` writes it from `number`; if `describe` is NULL, the argument is
  * `text`. */
 struct sentence_part {
-    void (*describe)(struct buffer *story, const struct history *history, int64_t number);
+    void (*describe)(struct buffer *out, const struct history *history, int64_t number);
     int64_t number;
     struct text text;
 };
@@ -23,36 +23,36 @@ struct sentence_part {
 #define the_count(count)      ((struct sentence_part){describe_count, count})
 #define the_text(plain)       ((struct sentence_part){.text = (plain)})
 
-/* Appends a clause: sentence_add(story, history, _("{1} delivered {2}"), the_process(p), the_command(c)). A
+/* Appends a clause: sentence_add(out, history, _("{1} delivered {2}"), the_process(p), the_command(c)). A
  * translation may reorder the arguments. */
-#define sentence_add(story, history, clause, ...)                                                            \
-    sentence_add_parts(story, history, clause, (const struct sentence_part[]){__VA_ARGS__})
-void sentence_add_parts(struct buffer *story, const struct history *history, const char *clause,
+#define sentence_add(out, history, clause, ...)                                                              \
+    sentence_add_parts(out, history, clause, (const struct sentence_part[]){__VA_ARGS__})
+void sentence_add_parts(struct buffer *out, const struct history *history, const char *clause,
                         const struct sentence_part *parts);
 
 /* Both append the name of a process. describe_writer takes the process that logged an event. */
-void describe_process(struct buffer *story, const struct history *history, int64_t process);
-void describe_writer(struct buffer *story, const struct history *history, int64_t event);
+void describe_process(struct buffer *out, const struct history *history, int64_t process);
+void describe_writer(struct buffer *out, const struct history *history, int64_t event);
 
 /* Both append a command: "SET x="1"", "GET x", "PRINT". describe_logged takes the fields from the line of an
  * event. */
-void describe_command(struct buffer *story, const struct history *history, int64_t command);
-void describe_logged(struct buffer *story, const struct history *history, int64_t event);
+void describe_command(struct buffer *out, const struct history *history, int64_t command);
+void describe_logged(struct buffer *out, const struct history *history, int64_t event);
 
 /* The same for the write of an event_keeps_write. */
-void describe_kept_write(struct buffer *story, const struct history *history, int64_t event);
+void describe_kept_write(struct buffer *out, const struct history *history, int64_t event);
 
 /* "number 7 (SET x="1")" */
-void describe_place(struct buffer *story, const struct history *history, int64_t event);
+void describe_place(struct buffer *out, const struct history *history, int64_t event);
 
 /* Both append an entry of `texts`. describe_value shortens a long one. */
-void describe_value(struct buffer *story, const struct history *history, int64_t value);
-void describe_name(struct buffer *story, const struct history *history, int64_t text);
+void describe_value(struct buffer *out, const struct history *history, int64_t value);
+void describe_name(struct buffer *out, const struct history *history, int64_t text);
 
-void describe_count(struct buffer *story, const struct history *history, int64_t count);
+void describe_count(struct buffer *out, const struct history *history, int64_t count);
 
 /* Appends the target of an event of the lab, a node's leader, or the source of an installed state. Ignores
  * other events. */
-void describe_intervention(struct buffer *story, const struct history *history, uint32_t event);
+void describe_intervention(struct buffer *out, const struct history *history, uint32_t event);
 
 #endif

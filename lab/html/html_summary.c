@@ -94,7 +94,7 @@ static void add_verdict(struct drawn_run *run, enum guarantee guarantee, cJSON *
     }
     document_add_int(out, "count", (int64_t)verdict->count);
     document_add_text(out, "finding", buffer_text(&verdict->finding));
-    document_add_text(out, "story", buffer_text(&verdict->story));
+    document_add_text(out, "story", buffer_text(&verdict->explanation));
     cJSON *list = cJSON_AddArrayToObject(out, "evidence");
     for (size_t i = 0; i < verdict->evidence_count; i++) {
         const struct event *event = &run->history->events[verdict->evidence[i]];

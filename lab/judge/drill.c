@@ -182,53 +182,54 @@ static void find_losses(struct drill *drill, const struct verdict *verdicts)
 
 /* ---- the verdict ---- */
 
-/* The story has three parts: the kill, the service meanwhile, and the data in the end. */
-static void describe_kill(const struct drill *drill, const struct part_plan *plan, struct buffer *story)
+/* The explanation has three parts: the kill, the service meanwhile, and the data in the end. */
+static void describe_kill(const struct drill *drill, const struct part_plan *plan, struct buffer *explanation)
 {
     bool is_first = plan->first_alias != NULL && text_is(drill->target, "node1");
     bool is_elected = plan->leader_alias != NULL && drill->coordinator;
     char seconds[WORDS_NUMBER_MAX];
 
-    buffer_add_text(story, drill->target);
-    buffer_add_text(story, buffer_text(&drill->others));
-    buffer_add_string(story, is_first || is_elected ? _(" (the leader)") : "");
+    buffer_add_text(explanation, drill->target);
+    buffer_add_text(explanation, buffer_text(&drill->others));
+    buffer_add_string(explanation, is_first || is_elected ? _(" (the leader)") : "");
     if (drill->restart == HISTORY_NONE) {
-        buffer_add_string(story, _(" was killed, and not restarted. "));
+        buffer_add_string(explanation, _(" was killed, and not restarted. "));
         return;
     }
-    buffer_add_format(story, _(" was killed, and restarted after %s s. "),
+    buffer_add_format(explanation, _(" was killed, and restarted after %s s. "),
                       words_number(seconds, (double)(drill->to_us - drill->from_us) / 1e6, 1));
 }
 
-static void describe_service(const struct drill *drill, struct buffer *story)
+static void describe_service(const struct drill *drill, struct buffer *explanation)
 {
-    buffer_add_format(story,
+    buffer_add_format(explanation,
                       drill->coordinator ? _("Meanwhile the group answered %u of %u commands. ")
                                          : _("Meanwhile the other nodes answered %u of %u commands. "),
                       (unsigned)drill->answered, (unsigned)drill->sent);
     if (drill->coordinator && drill->served && drill->restart != HISTORY_NONE) {
         int64_t silence_us = history_find_silence(drill->history, drill->from_us, drill->to_us).longest_us;
         if (silence_us >= 0) {
-            buffer_add_format(story, _("The longest time without an answer was %.0f ms. "),
+            buffer_add_format(explanation, _("The longest time without an answer was %.0f ms. "),
                               (double)silence_us / 1000);
         }
     }
 }
 
-static void describe_losses(const struct drill *drill, struct buffer *story)
+static void describe_losses(const struct drill *drill, struct buffer *explanation)
 {
     const struct verdict *verdict = drill->broken != NULL ? drill->broken : drill->doubt;
 
     if (drill->missing > 0) {
-        buffer_add_string(story, _("In the end, a replica lacks an acknowledged write: "));
-        describe_command(story, drill->history, drill->first_missing->command);
+        buffer_add_string(explanation, _("In the end, a replica lacks an acknowledged write: "));
+        describe_command(explanation, drill->history, drill->first_missing->command);
     } else if (verdict != NULL) {
-        buffer_add_string(story, _("The result: "));
-        buffer_add_text(story, buffer_text(verdict->story.length > 0 ? &verdict->story : &verdict->finding));
+        buffer_add_string(explanation, _("The result: "));
+        buffer_add_text(explanation, buffer_text(verdict->explanation.length > 0 ? &verdict->explanation
+                                                                                 : &verdict->finding));
     } else if (drill->history->operation_count > 0) {
-        buffer_add_string(story, _("No acknowledged write was lost"));
+        buffer_add_string(explanation, _("No acknowledged write was lost"));
     } else {
-        buffer_add_string(story, _("No write was lost"));
+        buffer_add_string(explanation, _("No write was lost"));
     }
 }
 
@@ -366,9 +367,9 @@ const char *drill_judge(const struct run_options *run, const struct history *his
         } else if (drill.doubt == NULL) {
             verdict->outcome = OUTCOME_HOLDS;
         }
-        describe_kill(&drill, part_plan_find(run->part), &verdict->story);
-        describe_service(&drill, &verdict->story);
-        describe_losses(&drill, &verdict->story);
+        describe_kill(&drill, part_plan_find(run->part), &verdict->explanation);
+        describe_service(&drill, &verdict->explanation);
+        describe_losses(&drill, &verdict->explanation);
         cite_drill(&drill, verdict);
     }
     free(drill.requests);

@@ -6,7 +6,8 @@
 #include "lab/judge/judge.h"
 #include "lab/plan/run_options.h"
 
-/* Fills the verdict; the caller frees its story. Returns NULL, or the reason why the drill shows nothing. */
+/* Fills the verdict; the caller frees its explanation. Returns NULL, or the reason why the drill shows
+ * nothing. */
 const char *drill_judge(const struct run_options *run, const struct history *history,
                         const struct judgement *judgement, struct verdict *verdict);
 

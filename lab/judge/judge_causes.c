@@ -110,7 +110,7 @@ void explain_overtaking(struct verdict *verdict, const struct incarnation *incar
         verdict_explain(verdict, _(": a simulated partition delayed {1}"), the_command(overtaken));
         verdict_cite(verdict, partition);
     } else if (second != HISTORY_NONE && first < second) {
-        buffer_add_string(&verdict->story,
+        buffer_add_string(&verdict->explanation,
                           _(": the commands arrived in that order, and the node did not reorder them"));
         verdict_cite(verdict, first, second);
     }

@@ -119,7 +119,7 @@ static bool ends_in_shutdown(const struct election *election)
     return some_left && some_stopped_soon;
 }
 
-/* Turns a violation into "unknown" if the election may not have ended. The story becomes part of the
+/* Turns a violation into "unknown" if the election may not have ended. The explanation becomes part of the
  * reason. */
 static void doubt_unless_settled(const struct election *election, struct verdict *verdict)
 {
@@ -140,10 +140,10 @@ static void doubt_unless_settled(const struct election *election, struct verdict
     } else {
         return;
     }
-    struct buffer story = verdict->story;
-    verdict->story = (struct buffer){0};
-    verdict_doubt_that(verdict, reason, the_text(buffer_text(&story)));
-    buffer_free(&story);
+    struct buffer explanation = verdict->explanation;
+    verdict->explanation = (struct buffer){0};
+    verdict_doubt_that(verdict, reason, the_text(buffer_text(&explanation)));
+    buffer_free(&explanation);
 }
 
 /* Returns true, with an unknown verdict, if the nodes log only that they themselves lead. */

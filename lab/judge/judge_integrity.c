@@ -17,7 +17,7 @@ static void explain_duplicate(struct verdict *verdict, uint32_t first, uint32_t 
                     the_process(event->process), the_command(event->command), the_count(event->ordem_local),
                     the_count(history->events[second].ordem_local));
     if (fault != HISTORY_NONE) {
-        buffer_add_string(&verdict->story, _(": the simulated network duplicated the command"));
+        buffer_add_string(&verdict->explanation, _(": the simulated network duplicated the command"));
         verdict_cite(verdict, fault);
     }
 }
@@ -95,7 +95,7 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
     if (sender != history_command_at(history, first)->sender) {
         verdict_explain(verdict, _(" with another sender, {1}"), the_name(sender));
     }
-    buffer_add_string(&verdict->story,
+    buffer_add_string(&verdict->explanation,
                       _(". The usual causes of two commands with one id are a repeated curl with the same "
                         "timestamp, or an acknowledgement that was copied from a command"));
 }

@@ -214,12 +214,12 @@ static bool may_hold_more(const struct judging *judging)
 #define the_access(access) ((struct sentence_part){explain_request, (access)->command})
 
 /* Appends "client1's SET x="1"", or a GET with the value that it read. */
-static void explain_request(struct buffer *story, const struct history *history, int64_t command)
+static void explain_request(struct buffer *explanation, const struct history *history, int64_t command)
 {
     const struct operation *request = history_operation_of(history, command);
     bool is_write = command_overwrites(history_command_at(history, request->invoke));
 
-    sentence_add(story, history, is_write ? _("{1}'s {2}") : _("{1}'s {2}, which read {3},"),
+    sentence_add(explanation, history, is_write ? _("{1}'s {2}") : _("{1}'s {2}, which read {3},"),
                  the_process(request->client), the_command(command), the_value(request->value));
 }
 
@@ -276,7 +276,7 @@ static void explain_unwritten(struct verdict *verdict, const struct key_access *
             return;
         }
     }
-    buffer_add_string(&verdict->story, _(", a value that no client had set by then"));
+    buffer_add_string(&verdict->explanation, _(", a value that no client had set by then"));
 }
 
 /* Explains a violation that only the search has found. It has no short proof, so this function cites the read
@@ -288,7 +288,7 @@ static void explain_no_order(struct verdict *verdict, const struct key_history *
 
     if (was_written(key)) {
         buffer_add_format(
-            &verdict->story,
+            &verdict->explanation,
             _(": no order that real time allows explains this read and all reads before it (%" PRIu64
               " configurations were tried)"),
             key->found.configurations);

@@ -31,9 +31,9 @@ static bool ends_in_transit(const struct incarnation *incarnation, const struct 
 static void explain_end(const struct missing *missing, const struct incarnation *incarnation,
                         const char *consequence)
 {
-    buffer_add_string(&missing->verdict->story, ": ");
+    buffer_add_string(&missing->verdict->explanation, ": ");
     explain_crash(missing->verdict, incarnation);
-    buffer_add_string(&missing->verdict->story, consequence);
+    buffer_add_string(&missing->verdict->explanation, consequence);
 }
 
 /* ---- the simulated network ---- */
@@ -84,7 +84,7 @@ static bool blame_loss(const struct missing *missing)
     if (fault == HISTORY_NONE) {
         return false;
     }
-    buffer_add_string(&missing->verdict->story,
+    buffer_add_string(&missing->verdict->explanation,
                       history_is_fault(history, &history->events[fault], "partition")
                           ? _(": a simulated partition blocked the command")
                           : _(": the simulated network lost the command"));
@@ -99,7 +99,7 @@ static bool blame_hold(const struct missing *missing)
     if (hold == HISTORY_NONE || find_fault(missing, "release") != HISTORY_NONE) {
         return false;
     }
-    buffer_add_string(&missing->verdict->story,
+    buffer_add_string(&missing->verdict->explanation,
                       _(": the simulated network held the command and never released it"));
     verdict_cite(missing->verdict, hold);
     return true;
@@ -257,10 +257,10 @@ static bool blame_receiver(const struct missing *missing)
         return false;
     }
     const struct incarnation *incarnation = history_incarnation_of(history, arrival);
-    buffer_add_string(&missing->verdict->story, _(": the command arrived there, and was not applied"));
+    buffer_add_string(&missing->verdict->explanation, _(": the command arrived there, and was not applied"));
     verdict_cite(missing->verdict, arrival);
     if (incarnation->crashed) {
-        buffer_add_string(&missing->verdict->story, _("; then "));
+        buffer_add_string(&missing->verdict->explanation, _("; then "));
         explain_crash(missing->verdict, incarnation);
     }
     return true;
@@ -317,7 +317,7 @@ static bool blame_kernel(const struct missing *missing)
     uint64_t dropped = missing->history->processes[missing->process].dropped;
 
     if (dropped > 0) {
-        buffer_add_format(&missing->verdict->story,
+        buffer_add_format(&missing->verdict->explanation,
                           ngettext(": the node's kernel dropped %" PRIu64 " datagram, possibly this command",
                                    ": the node's kernel dropped %" PRIu64 " datagrams, possibly this command",
                                    dropped),
@@ -351,10 +351,10 @@ void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
         }
     }
     if (find_arrival(history, process, HISTORY_NONE) != HISTORY_NONE) {
-        buffer_add_string(&verdict->story,
+        buffer_add_string(&verdict->explanation,
                           _(": the command never arrived there, and the logs do not show the cause"));
     } else {
-        verdict->doubt_at = verdict->story.length;
-        buffer_add_string(&verdict->story, _("; the logs do not show the cause"));
+        verdict->doubt_at = verdict->explanation.length;
+        buffer_add_string(&verdict->explanation, _("; the logs do not show the cause"));
     }
 }

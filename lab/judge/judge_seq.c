@@ -113,7 +113,7 @@ static void explain_jump(struct verdict *verdict, uint32_t last, uint32_t event,
         left_out++;
     }
     if (history->events[event].seq < expected) {
-        buffer_add_string(&verdict->story, _(": the numbers went back"));
+        buffer_add_string(&verdict->explanation, _(": the numbers went back"));
     } else if (left_out->seq != expected) {
         verdict_explain(verdict, _(": number {1} is missing, there and in every log"), the_count(expected));
     } else {

@@ -5,7 +5,7 @@ void verdict_doubt_with(struct verdict *verdict, const char *reason, const struc
 {
     verdict->outcome = OUTCOME_UNKNOWN;
     verdict->count = verdict->evidence_count = verdict->doubt_at = 0;
-    buffer_clear(&verdict->story);
+    buffer_clear(&verdict->explanation);
     buffer_clear(&verdict->finding);
     sentence_add_parts(&verdict->finding, verdict->history, reason, parts);
 }

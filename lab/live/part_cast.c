@@ -241,8 +241,8 @@ static void add_verdict(struct cast_verdict *out, enum guarantee guarantee, cons
     cJSON_AddItemToArray(is_violated ? out->violated : out->kept,
                          cJSON_CreateString(guarantee_title(guarantee)));
     if (is_violated && out->names.length == 0) {
-        buffer_add_text(&out->sentence,
-                        buffer_text(verdict->story.length > 0 ? &verdict->story : &verdict->finding));
+        buffer_add_text(&out->sentence, buffer_text(verdict->explanation.length > 0 ? &verdict->explanation
+                                                                                    : &verdict->finding));
     }
     if (is_violated) {
         buffer_add_format(&out->names, "%s ", guarantee_name(guarantee));

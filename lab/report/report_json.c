@@ -32,7 +32,7 @@ static void add_verdict(cJSON *verdicts, const struct report *report, enum guara
     document_add_unsigned(object, "count", verdict->count);
     document_add_text(object, "finding", buffer_text(&verdict->finding));
     if (verdict->outcome == OUTCOME_VIOLATED) {
-        document_add_text(object, "story", buffer_text(&verdict->story));
+        document_add_text(object, "story", buffer_text(&verdict->explanation));
         cJSON *lines = cJSON_AddArrayToObject(object, "evidence");
         for (size_t i = 0; i < verdict->evidence_count; i++) {
             add_evidence(lines, report, verdict->evidence[i]);

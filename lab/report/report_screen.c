@@ -25,13 +25,14 @@ enum brevity {
 struct layout {
     enum brevity brevity;
     enum guarantee chosen; /* the violation that the screen is about, or GUARANTEE_COUNT */
-    bool has_brief_table, has_story;
+    bool has_brief_table, has_explanation;
     struct text footer;
 };
 
 /* ---- the counterexample ---- */
 
-/* True if the story tells what a fault did. Delays do not count, because they only make races more likely. */
+/* True if the explanation tells what a fault did. Delays do not count, because they only make races more
+ * likely. */
 static bool shows_fault(const struct judgement *judgement, enum guarantee guarantee)
 {
     const struct verdict *verdict = &judgement->verdicts[guarantee];
@@ -52,8 +53,8 @@ static bool shows_fault(const struct judgement *judgement, enum guarantee guaran
 }
 
 /* Returns GUARANTEE_COUNT if none is violated. The effect of a fault comes before a race, which may be
- * chance. The story of convergence has both the harm and its cause. In the chat, two primaries are the cause
- * of the other violations. */
+ * chance. The explanation of convergence has both the harm and its cause. In the chat, two primaries are the
+ * cause of the other violations. */
 static enum guarantee choose_counterexample(const struct judgement *judgement)
 {
     static const enum guarantee preferred[] = {GUARANTEE_CONVERGENCE, GUARANTEE_TOTAL, GUARANTEE_ONE_PRIMARY};
@@ -86,7 +87,7 @@ static void print_counterexample(struct page *page, enum guarantee chosen, enum 
         report_print_counterexample(page, chosen);
     } else {
         page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(chosen),
-                         buffer_text(&judgement->verdicts[chosen].story));
+                         buffer_text(&judgement->verdicts[chosen].explanation));
     }
     fputc('\n', page->out);
 }
@@ -218,11 +219,11 @@ static void print_screen(struct page *page, struct layout layout)
         print_groups(page, brevity);
     }
     if (brevity < OMIT_TABLE) {
-        report_print_best_table(page, layout.has_story ? layout.chosen : GUARANTEE_COUNT,
+        report_print_best_table(page, layout.has_explanation ? layout.chosen : GUARANTEE_COUNT,
                                 layout.has_brief_table);
     }
     fputc('\n', page->out);
-    if (layout.has_story) {
+    if (layout.has_explanation) {
         print_counterexample(page, layout.chosen, brevity);
     }
     print_promises(page, layout);
@@ -258,12 +259,13 @@ static struct layout choose_layout(const struct page *page, size_t rows, struct 
     enum guarantee chosen = choose_counterexample(&page->report->judgement);
     struct layout layout = {.brevity = OMIT_SUMMARY,
                             .chosen = chosen,
-                            .has_story = chosen != GUARANTEE_COUNT,
+                            .has_explanation = chosen != GUARANTEE_COUNT,
                             .footer = footer};
 
     /* A race in Parte 3 should show that the replicas agree. Explain its stale read only if there is room. */
-    if (layout.has_story && luck_needs_wait(page->report, chosen) && report_is_short_run(page->report)) {
-        layout.has_story = count_rows(page, layout) <= rows;
+    if (layout.has_explanation && luck_needs_wait(page->report, chosen) &&
+        report_is_short_run(page->report)) {
+        layout.has_explanation = count_rows(page, layout) <= rows;
     }
     /* Keep the whole table if it fits without the summary and the log lines. */
     layout.has_brief_table = count_rows(page, layout) > rows;

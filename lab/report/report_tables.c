@@ -58,13 +58,13 @@ static int compare_names(const void *a, const void *b, void *history)
                       history_process_name(history, *second).bytes);
 }
 
-/* The two replicas that `story` compares get a column first. `story` may be NULL. */
-static void table_begin(struct table *table, const struct report *report, const struct verdict *story,
+/* The two replicas that `verdict` compares get a column first. `verdict` may be NULL. */
+static void table_begin(struct table *table, const struct report *report, const struct verdict *verdict,
                         const char *margin, const char *corner)
 {
     *table = (struct table){.columns[0].margin = margin};
-    for (size_t i = 0; story != NULL && i < COUNT_OF(story->compared); i++) {
-        table_include(table, story->compared[i]);
+    for (size_t i = 0; verdict != NULL && i < COUNT_OF(verdict->compared); i++) {
+        table_include(table, verdict->compared[i]);
     }
     for (size_t r = 0; r < report->judgement.replica_count; r++) {
         table_include(table, report->judgement.replicas[r]);
@@ -114,10 +114,10 @@ static struct text final_value(const struct report *report, const struct differe
     return value != NAMES_NONE ? history_text(&report->history, value) : text_of(_("not set"));
 }
 
-/* Returns the index of the key that the story of convergence is about. Its first line sets that key. */
-static size_t find_difference(const struct report *report, const struct verdict *story)
+/* Returns the index of the key that the explanation of convergence is about. Its first line sets that key. */
+static size_t find_difference(const struct report *report, const struct verdict *explanation)
 {
-    uint32_t key = history_command_at(&report->history, story->evidence[0])->key;
+    uint32_t key = history_command_at(&report->history, explanation->evidence[0])->key;
     size_t index = 0;
 
     while (report->judgement.differences[index].key != key) {
@@ -139,26 +139,27 @@ static void describe_final_value(const struct report *report, const struct diffe
 
 void report_describe_difference(const struct report *report, struct buffer *out)
 {
-    const struct verdict *story = &report->judgement.verdicts[GUARANTEE_CONVERGENCE];
-    const struct difference *difference = &report->judgement.differences[find_difference(report, story)];
+    const struct verdict *convergence = &report->judgement.verdicts[GUARANTEE_CONVERGENCE];
+    const struct difference *difference =
+        &report->judgement.differences[find_difference(report, convergence)];
 
-    describe_final_value(report, difference, story->compared[0], out);
+    describe_final_value(report, difference, convergence->compared[0], out);
     buffer_add_string(out, _(", but "));
-    describe_final_value(report, difference, story->compared[1], out);
+    describe_final_value(report, difference, convergence->compared[1], out);
 }
 
-/* Prints up to `most` keys, including that of the story of convergence. */
+/* Prints up to `most` keys, including that of the explanation of convergence. */
 static void print_differences(const struct page *page, size_t most)
 {
     const struct report *report = page->report;
     const struct judgement *judgement = &report->judgement;
     const struct verdict *convergence = &judgement->verdicts[GUARANTEE_CONVERGENCE];
-    const struct verdict *story = convergence->outcome == OUTCOME_VIOLATED ? convergence : NULL;
+    const struct verdict *explanation = convergence->outcome == OUTCOME_VIOLATED ? convergence : NULL;
     size_t shown = MIN(most, judgement->difference_count);
-    size_t told = story != NULL ? find_difference(report, story) : 0;
+    size_t told = explanation != NULL ? find_difference(report, explanation) : 0;
     struct table table;
 
-    table_begin(&table, report, story, "      ", _("key"));
+    table_begin(&table, report, explanation, "      ", _("key"));
     for (size_t row = 0; row < shown; row++) {
         bool is_last = row + 1 == shown;
         const struct difference *difference = &judgement->differences[is_last ? MAX(row, told) : row];
@@ -263,10 +264,10 @@ static void print_orders(struct page *page, size_t divergence)
     table_print(page, &table, _("Where the delivery orders diverge"));
 }
 
-static bool cites_delivery(const struct verdict *story, uint32_t process, uint32_t command)
+static bool cites_delivery(const struct verdict *explanation, uint32_t process, uint32_t command)
 {
-    for (size_t i = 0; i < story->evidence_count; i++) {
-        const struct event *line = &story->history->events[story->evidence[i]];
+    for (size_t i = 0; i < explanation->evidence_count; i++) {
+        const struct event *line = &explanation->history->events[explanation->evidence[i]];
         if (line->process == process && line->command == command) {
             return true;
         }
@@ -274,25 +275,26 @@ static bool cites_delivery(const struct verdict *story, uint32_t process, uint32
     return false;
 }
 
-/* Prints the places at which the story's two replicas delivered its two commands, unless that was after a
- * restart. */
-static void print_race(struct page *page, const struct verdict *story)
+/* Prints the places at which the explanation's two replicas delivered its two commands, unless that was after
+ * a restart. */
+static void print_race(struct page *page, const struct verdict *explanation)
 {
     size_t next[REPLICAS_SHOWN] = {0};
     uint32_t commands[REPLICAS_SHOWN] = {0};
     struct table table;
 
-    for (size_t i = 0; i < story->evidence_count; i++) {
-        const struct incarnation *incarnation = history_incarnation_of(story->history, story->evidence[i]);
+    for (size_t i = 0; i < explanation->evidence_count; i++) {
+        const struct incarnation *incarnation =
+            history_incarnation_of(explanation->history, explanation->evidence[i]);
         if (incarnation == NULL || incarnation->number > 1) {
             return;
         }
     }
-    table_begin(&table, page->report, story, "    ", STRING_OF("  %s", _("place")));
+    table_begin(&table, page->report, explanation, "    ", STRING_OF("  %s", _("place")));
     for (size_t place = 1; next_place(page->report, &table, next, commands); place++) {
         bool is_cited = false;
         for (size_t r = 0; r < table.replicas; r++) {
-            is_cited |= cites_delivery(story, table.processes[r], commands[r]);
+            is_cited |= cites_delivery(explanation, table.processes[r], commands[r]);
         }
         if (is_cited) {
             add_place(page, &table, " ", place, commands);

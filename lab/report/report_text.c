@@ -120,7 +120,7 @@ void report_print_counterexample(struct page *page, enum guarantee guarantee)
     size_t width = PLACE_WIDTH;
     char place[PLACE_MAX];
 
-    page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(guarantee), buffer_text(&verdict->story));
+    page_print_entry(page, STYLE_BAD, "✗ ", guarantee_title(guarantee), buffer_text(&verdict->explanation));
     for (size_t i = 0; i < verdict->evidence_count; i++) {
         write_place(page, &page->report->history.events[verdict->evidence[i]], place);
         width = MAX(width, text_width(text_of(place)));

@@ -10,8 +10,8 @@ static void print_verdicts(const struct made_logs *made)
     for (enum guarantee g = made->judgement.first; g < made->judgement.end; g++) {
         const struct verdict *verdict = &made->judgement.verdicts[g];
         print_error("%s: outcome %d, %.*s; %.*s\n", guarantee_name(g), (int)verdict->outcome,
-                    (int)verdict->finding.length, verdict->finding.bytes, (int)verdict->story.length,
-                    verdict->story.length > 0 ? verdict->story.bytes : "");
+                    (int)verdict->finding.length, verdict->finding.bytes, (int)verdict->explanation.length,
+                    verdict->explanation.length > 0 ? verdict->explanation.bytes : "");
     }
     for (size_t i = 0; i < made->history.problem_count; i++) {
         print_error("%s\n", made->history.problems[i].text);
@@ -32,8 +32,8 @@ void made_expect(struct made_logs *made, enum guarantee guarantee, enum outcome 
 void made_expect_violated(struct made_logs *made, enum guarantee guarantee, const char *words)
 {
     made_expect(made, guarantee, OUTCOME_VIOLATED);
-    const struct buffer *story = &made->judgement.verdicts[guarantee].story;
-    if (memmem(story->bytes, story->length, words, strlen(words)) == NULL) {
+    const struct buffer *explanation = &made->judgement.verdicts[guarantee].explanation;
+    if (memmem(explanation->bytes, explanation->length, words, strlen(words)) == NULL) {
         print_verdicts(made);
         fail_msg("the story lacks: %s", words);
     }

@@ -7,7 +7,7 @@
 /* Judges the logs, and expects that outcome of one guarantee. */
 void made_expect(struct made_logs *made, enum guarantee guarantee, enum outcome outcome);
 
-/* The same for a violation, whose story must contain those words. */
+/* The same for a violation, whose explanation must contain those words. */
 void made_expect_violated(struct made_logs *made, enum guarantee guarantee, const char *words);
 
 /* The same for every guarantee that the judge decides. */

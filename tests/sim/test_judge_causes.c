@@ -117,9 +117,9 @@ static void expect_cause(struct run *run, enum guarantee guarantee, unsigned see
     for (size_t i = 0; i < verdict->evidence_count; i++) {
         cites_kill |= run->made.history.events[verdict->evidence[i]].kind == EVENT_KILL;
     }
-    if (strstr(buffer_string(&verdict->story), words_of[cause]) == NULL || cites_kill != is_kill) {
+    if (strstr(buffer_string(&verdict->explanation), words_of[cause]) == NULL || cites_kill != is_kill) {
         fail_msg("seed %u, %s: expected \"%s\" in \"%s\"", seed, guarantee_name(guarantee), words_of[cause],
-                 buffer_string(&verdict->story));
+                 buffer_string(&verdict->explanation));
     }
 }
 

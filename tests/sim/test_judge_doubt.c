@@ -294,7 +294,8 @@ static void no_damage_makes_a_good_run_violate_a_guarantee(void **state)
         for (enum guarantee g = judgement->first; recovers && g < judgement->end; g++) {
             if (judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
                 fail_msg("run %u (%s): %s: %.*s", i, distortions[kind].name, guarantee_name(g),
-                         (int)judgement->verdicts[g].story.length, judgement->verdicts[g].story.bytes);
+                         (int)judgement->verdicts[g].explanation.length,
+                         judgement->verdicts[g].explanation.bytes);
             }
         }
         made_end(&run.made);

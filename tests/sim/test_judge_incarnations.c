@@ -11,7 +11,7 @@ static const struct made_command unnumbered[] = {{1, "node1", "x", "1", 0},
 
 /* ---- convergence ---- */
 
-static void the_story_names_a_restart_that_lost_the_state(void **state)
+static void the_explanation_names_a_restart_that_lost_the_state(void **state)
 {
     (void)state;
     struct made_logs made;
@@ -229,7 +229,7 @@ static void messages_between_rules_cause_no_unknown_verdict(void **state)
 }
 
 UNIT_MAIN(cmocka_unit_test(messages_between_rules_cause_no_unknown_verdict),
-          cmocka_unit_test(the_story_names_a_restart_that_lost_the_state),
+          cmocka_unit_test(the_explanation_names_a_restart_that_lost_the_state),
           cmocka_unit_test(an_installed_state_counts_as_its_commands),
           cmocka_unit_test(an_installed_state_that_no_log_explains_is_not_guessed),
           cmocka_unit_test(a_different_count_of_keys_leaves_convergence_unknown),

@@ -232,7 +232,7 @@ static void without_logs_of_replicas_an_unexplained_value_is_unknown(void **stat
     made_end(&made);
 }
 
-static void the_story_is_about_the_first_key_with_a_violation(void **state)
+static void the_explanation_is_about_the_first_key_with_a_violation(void **state)
 {
     (void)state;
     const struct made_command set_y = {6, "node1", "y", "1", 0};
@@ -345,7 +345,7 @@ UNIT_MAIN(cmocka_unit_test(an_overwritten_value_is_stale),
           cmocka_unit_test(an_unknown_command_may_have_set_any_value),
           cmocka_unit_test(a_removed_key_is_one_that_was_never_set),
           cmocka_unit_test(without_logs_of_replicas_an_unexplained_value_is_unknown),
-          cmocka_unit_test(the_story_is_about_the_first_key_with_a_violation),
+          cmocka_unit_test(the_explanation_is_about_the_first_key_with_a_violation),
           cmocka_unit_test(a_concurrent_write_may_be_read_or_not),
           cmocka_unit_test(an_unanswered_write_may_come_late_or_never),
           cmocka_unit_test(a_write_of_a_client_without_a_log_may_be_read),

@@ -241,7 +241,7 @@ static void a_wrong_clock_hides_no_loss(void **state)
 
 /* ---- causes ---- */
 
-static void the_story_names_a_cause_only_if_a_line_proves_it(void **state)
+static void the_explanation_names_a_cause_only_if_a_line_proves_it(void **state)
 {
     (void)state;
     static const struct {
@@ -276,4 +276,4 @@ UNIT_MAIN(cmocka_unit_test(a_run_begins_where_all_were_down_and_numbers_begin_ag
           cmocka_unit_test(two_nodes_with_one_name_are_reported),
           cmocka_unit_test(a_late_node_does_not_owe_earlier_commands),
           cmocka_unit_test(a_wrong_clock_hides_no_loss),
-          cmocka_unit_test(the_story_names_a_cause_only_if_a_line_proves_it))
+          cmocka_unit_test(the_explanation_names_a_cause_only_if_a_line_proves_it))

@@ -114,11 +114,11 @@ static void print_commands(struct search *search, unsigned finding)
 
 /* Cuts off the clause that says that the cause is unknown. The judge gets no receipts here, but the steps
  * below its sentence show the cause. */
-static struct text story_without_doubt(const struct verdict *verdict)
+static struct text explanation_without_doubt(const struct verdict *verdict)
 {
-    struct text story = buffer_text(&verdict->story);
+    struct text explanation = buffer_text(&verdict->explanation);
 
-    return verdict->doubt_at > 0 ? text_cut(story, verdict->doubt_at) : story;
+    return verdict->doubt_at > 0 ? text_cut(explanation, verdict->doubt_at) : explanation;
 }
 
 /* Prints on a new line if the rule has used a thread or a real clock during the replay (rule_watch.h). */
@@ -146,7 +146,7 @@ static void print_finding(struct search *search, unsigned finding)
     search_replay_smallest(search, finding);
     saved_run_write(search, finding);
     if (finding < FINDING_PROBLEM) {
-        struct text story = story_without_doubt(verdict);
+        struct text story = explanation_without_doubt(verdict);
         buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)story.length, story.bytes);
     } else {
         buffer_add_format(&sentence, _("In %" PRIu64 " of %" PRIu64 " runs: %s."),
@@ -272,7 +272,7 @@ static void add_guarantee(struct search *search, cJSON *guarantees, enum guarant
     if (search->tallies[g].broken > 0) {
         search_replay_smallest(search, g);
         cJSON_AddStringToObject(object, "logs", saved_run_path(search, g, ""));
-        document_add_text(object, "story", buffer_text(&search->judgement.verdicts[g].story));
+        document_add_text(object, "story", buffer_text(&search->judgement.verdicts[g].explanation));
         if (access(saved_run_path(search, g, "/run.scene"), R_OK) == 0) {
             cJSON_AddStringToObject(object, "scene", saved_run_path(search, g, "/run.scene"));
         }
