@@ -3,7 +3,7 @@
 #include "common/base/words.h"
 #include "common/system/terminal.h"
 #include "lab/judge/promise.h"
-#include "lab/race/stories.h"
+#include "lab/race/captions.h"
 #include "lab/report/columns.h"
 #include "lab/report/luck.h"
 
@@ -114,19 +114,19 @@ static void add_posts(struct column *column, const struct screen *screen, const 
 /* ---- the findings ---- */
 
 /* A missing write proves nothing here, unless the experiment explains it: a member may be down. */
-static void print_story(const struct screen *screen, enum run_experiment experiment, enum finding finding)
+static void print_caption(const struct screen *screen, enum run_experiment experiment, enum finding finding)
 {
     bool is_unexplained = finding == FINDING_UNDELIVERED && containers_count_missing(screen->group) > 0;
-    const struct story *story = &stories[is_unexplained ? EXPERIMENT_RACE : experiment];
+    const struct captions *captions = &experiment_captions[is_unexplained ? EXPERIMENT_RACE : experiment];
     enum outcome outcome = finding == FINDING_AGREE ? OUTCOME_HOLDS : OUTCOME_UNKNOWN;
     struct buffer words = {0};
 
-    story_add_finding(&words, story, finding, tally_last_replica(screen->tally)->name);
-    if (finding == story->failing) {
+    captions_add_finding(&words, captions, finding, tally_last_replica(screen->tally)->name);
+    if (finding == captions->failing) {
         outcome = OUTCOME_VIOLATED;
     }
-    if (finding == story->failing && story->reason != NULL) {
-        buffer_add_format(&words, ": %s", _(story->reason));
+    if (finding == captions->failing && captions->reason != NULL) {
+        buffer_add_format(&words, ": %s", _(captions->reason));
     }
     print_finding(&screen->page, outcome, buffer_string(&words));
     buffer_free(&words);
@@ -138,9 +138,9 @@ static void print_finding_of_race(const struct screen *screen)
     const struct tally *tally = screen->tally;
 
     if (!tally_has_arrived(tally, WRITE_FIRST) || !tally_has_arrived(tally, WRITE_SECOND)) {
-        print_story(screen, EXPERIMENT_RACE, FINDING_UNDELIVERED);
+        print_caption(screen, EXPERIMENT_RACE, FINDING_UNDELIVERED);
     } else if (tally_has_diverged(tally)) {
-        print_story(screen, EXPERIMENT_RACE, FINDING_DIFFER);
+        print_caption(screen, EXPERIMENT_RACE, FINDING_DIFFER);
     } else if (tally->is_shared) {
         print_finding(page, OUTCOME_HOLDS,
                       _("the leader stored both posts on the volume that the servers share"));
@@ -150,7 +150,7 @@ static void print_finding_of_race(const struct screen *screen)
     } else if (part_is_chat(screen->group->plan)) {
         print_finding(page, OUTCOME_HOLDS, _("the replicas agree: the backups copy the primary's order"));
     } else {
-        print_story(screen, EXPERIMENT_RACE, FINDING_AGREE);
+        print_caption(screen, EXPERIMENT_RACE, FINDING_AGREE);
     }
 }
 
@@ -164,9 +164,9 @@ static void print_heading_of_race(const struct screen *screen)
 
     if (screen->group->race.was_reversed) {
         buffer_add_format(&heading, "%s ", _("The lab stages a race."));
-        story_add_race(&heading, sets, last);
+        captions_add_race(&heading, sets, last);
         buffer_add_char(&heading, ' ');
-        story_add_cause(&heading, screen->group->plan, screen->history, sets[WRITE_FIRST].key, last, ' ');
+        captions_add_cause(&heading, screen->group->plan, screen->history, sets[WRITE_FIRST].key, last, ' ');
     } else {
         buffer_add_string(&heading, _("Two clients write k1 = A and k1 = B."));
     }
@@ -198,8 +198,8 @@ static void print_heading_of_third_write(const struct screen *screen)
     struct buffer heading = {0};
 
     if (group->experiment != EXPERIMENT_CRASH) {
-        story_add_heading(&heading, &stories[group->experiment], screen->tally->sets[WRITE_THIRD],
-                          tally_last_replica(screen->tally)->name);
+        captions_add_heading(&heading, &experiment_captions[group->experiment],
+                             screen->tally->sets[WRITE_THIRD], tally_last_replica(screen->tally)->name);
     } else if (group->new_leader != NULL) {
         buffer_add_format(&heading,
                           _("Then a partition isolates the leader, %s, until a majority elects %s "
@@ -228,9 +228,9 @@ static void print_third_write(const struct screen *screen)
     if (group->experiment == EXPERIMENT_LOSS && !tally_last_replica(screen->tally)->has_lost[WRITE_THIRD]) {
         print_finding(page, OUTCOME_UNKNOWN, _("the lab could not stage this loss"));
     } else if (tally_has_arrived(screen->tally, WRITE_THIRD)) {
-        print_story(screen, group->experiment, FINDING_AGREE);
+        print_caption(screen, group->experiment, FINDING_AGREE);
     } else {
-        print_story(screen, group->experiment, group->was_refused ? FINDING_REFUSED : FINDING_UNDELIVERED);
+        print_caption(screen, group->experiment, group->was_refused ? FINDING_REFUSED : FINDING_UNDELIVERED);
     }
 }
 

@@ -5,7 +5,7 @@
  *   the last replica gets the second write first, and the others get the first write first
  *   a third write may then show what sets the part apart (enum run_experiment)
  *
- * stories.h has the words for it. Each function returns false if a step was given up. A write that does not
+ * captions.h has the words for it. Each function returns false if a step was given up. A write that does not
  * arrive is no such step, but a result. */
 #ifndef ORDEM_RACE_SCRIPT_H
 #define ORDEM_RACE_SCRIPT_H

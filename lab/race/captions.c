@@ -1,11 +1,12 @@
-#include "lab/race/stories.h"
+#include "lab/race/captions.h"
 
 #include "common/base/words.h"
 
-/* A story's texts are formats, which may leave out their last argument. msgfmt checks their translations. */
+/* An experiment's captions are formats, which may leave out their last argument. msgfmt checks their
+ * translations. */
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 
-const struct story stories[EXPERIMENT_COUNT] = {
+const struct captions experiment_captions[EXPERIMENT_COUNT] = {
     [EXPERIMENT_RACE] = {.success = N_("the replicas agree"),
                          .failure = N_("the replicas differ"),
                          .reason = N_("each applied both writes, but in its own order"),
@@ -35,24 +36,24 @@ const struct story stories[EXPERIMENT_COUNT] = {
 
 #define WORDS_OF(set) STRING_OF("%s = %s", (set).key, (set).value)
 
-void story_add_race(struct buffer *out, const struct race_set *sets, const char *replica)
+void captions_add_race(struct buffer *out, const struct race_set *sets, const char *replica)
 {
     buffer_add_format(out, _("The writes %s and %s are in flight together. %s receives %s first."),
                       WORDS_OF(sets[WRITE_FIRST]), WORDS_OF(sets[WRITE_SECOND]), replica,
                       WORDS_OF(sets[WRITE_SECOND]));
 }
 
-void story_add_heading(struct buffer *out, const struct story *story, struct race_set third,
-                       const char *replica)
+void captions_add_heading(struct buffer *out, const struct captions *captions, struct race_set third,
+                          const char *replica)
 {
-    buffer_add_format(out, _(story->heading), WORDS_OF(third), replica);
+    buffer_add_format(out, _(captions->heading), WORDS_OF(third), replica);
 }
 
-void story_add_finding(struct buffer *out, const struct story *story, enum finding finding,
-                       const char *replica)
+void captions_add_finding(struct buffer *out, const struct captions *captions, enum finding finding,
+                          const char *replica)
 {
-    if (finding == FINDING_AGREE || finding == story->failing) {
-        buffer_add_format(out, _(finding == FINDING_AGREE ? story->success : story->failure), replica);
+    if (finding == FINDING_AGREE || finding == captions->failing) {
+        buffer_add_format(out, _(finding == FINDING_AGREE ? captions->success : captions->failure), replica);
     } else if (finding == FINDING_UNKNOWN) {
         buffer_add_string(out, _("no result"));
     } else if (finding == FINDING_DIFFER) {
@@ -115,7 +116,8 @@ static struct publications find_publications(const struct part_plan *plan, const
     return found;
 }
 
-unsigned story_count_publishers(const struct part_plan *plan, const struct history *history, const char *key)
+unsigned captions_count_publishers(const struct part_plan *plan, const struct history *history,
+                                   const char *key)
 {
     return find_publications(plan, history, key).publishers;
 }
@@ -158,8 +160,8 @@ static void describe_cause(struct buffer *out, const struct part_plan *plan, con
     }
 }
 
-void story_add_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
-                     const char *key, const char *replica, char separator)
+void captions_add_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
+                        const char *key, const char *replica, char separator)
 {
     size_t start = out->length;
 

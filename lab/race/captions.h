@@ -1,7 +1,7 @@
 /* The words for the experiment of script.h. The screens of `lab demo PART PART` and of Compose's demo both
  * use them, and the logs decide which of them appear. */
-#ifndef ORDEM_RACE_STORIES_H
-#define ORDEM_RACE_STORIES_H
+#ifndef ORDEM_RACE_CAPTIONS_H
+#define ORDEM_RACE_CAPTIONS_H
 
 #include "lab/history/history.h"
 #include "lab/plan/run_options.h"
@@ -17,7 +17,7 @@ enum finding {
 };
 
 /* The texts are not translated yet. */
-struct story {
+struct captions {
     const char *heading;           /* of the third write; it gets that write, and a replica's name */
     const char *success, *failure; /* they get that name, and fit half a screen */
     const char *reason;            /* for the failure, if the screen has room; or NULL */
@@ -25,25 +25,26 @@ struct story {
     enum finding failing;          /* the finding that `failure` describes */
 };
 
-extern const struct story stories[EXPERIMENT_COUNT];
+extern const struct captions experiment_captions[EXPERIMENT_COUNT];
 
 /* These functions append translated sentences. `replica` is the one that gets the racing writes in the
  * opposite order, loses the third write's packet, or is asked for that write. */
 
-void story_add_race(struct buffer *out, const struct race_set *sets, const char *replica);
+void captions_add_race(struct buffer *out, const struct race_set *sets, const char *replica);
 
 /* Says who chooses the order of arrival, in two lines for half a screen. `separator` stands between them.
  * Appends nothing if the logs do not show that. */
-void story_add_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
-                     const char *key, const char *replica, char separator);
+void captions_add_cause(struct buffer *out, const struct part_plan *plan, const struct history *history,
+                        const char *key, const char *replica, char separator);
 
-void story_add_heading(struct buffer *out, const struct story *story, struct race_set third,
-                       const char *replica);
+void captions_add_heading(struct buffer *out, const struct captions *captions, struct race_set third,
+                          const char *replica);
 
-void story_add_finding(struct buffer *out, const struct story *story, enum finding finding,
-                       const char *replica);
+void captions_add_finding(struct buffer *out, const struct captions *captions, enum finding finding,
+                          const char *replica);
 
 /* The number of processes that have published the writes of this key to the replicas. */
-unsigned story_count_publishers(const struct part_plan *plan, const struct history *history, const char *key);
+unsigned captions_count_publishers(const struct part_plan *plan, const struct history *history,
+                                   const char *key);
 
 #endif
