@@ -71,7 +71,7 @@ void diagram_lose(struct diagram *diagram, size_t message);
 /* Records an event at a process. If `process` is NULL, the text stands on a line across all processes. */
 void diagram_mark(struct diagram *diagram, const char *process, enum diagram_mark mark, const char *text);
 
-/* Puts a short text into the left margin of the next event: the number of a story's line, or a time. */
+/* Puts a short text into the left margin of the next event: the number of a trace's line, or a time. */
 void diagram_set_margin(struct diagram *diagram, const char *text);
 
 /* Highlights the last event, because the verdict speaks of it. The legend names its step. */

@@ -1,5 +1,5 @@
 /* Shortens the text of a message or a variable by meaning, and writes it as HTML. Diagrams and the cards of
- * `lab live` use it. A text consists of plain words and of fields, as a story shows them:
+ * `lab live` use it. A text consists of plain words and of fields, as a trace shows them:
  *
  *     AppendEntries term=1 leaderId=node2 prevLogIndex=0 entries=[{term=1 value=a},{term=1 value=b}]
  *

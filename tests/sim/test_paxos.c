@@ -57,7 +57,7 @@ static struct world_options options_of(uint64_t seed, enum paxos_variant variant
     return options;
 }
 
-static void print_story(struct world_options options)
+static void print_trace(struct world_options options)
 {
     bool skipped[WORLD_STEPS] = {false};
     unsigned left = paxos_world_shrink(&options, skipped, SHRINK_WORK);
@@ -84,7 +84,7 @@ static enum paxos_variant chosen_variant(void)
     return (enum paxos_variant)variant;
 }
 
-/* Runs one seed, and prints its story if it fails. A violated property is easier to understand than a failed
+/* Runs one seed, and prints its trace if it fails. A violated property is easier to understand than a failed
  * invariant, so the first run finds out whether there is one. */
 static void run_one(uint64_t seed)
 {
@@ -92,7 +92,7 @@ static void run_one(uint64_t seed)
 
     recorder.invariants_end_run = paxos_world_run(&options) < 0;
     if (paxos_world_run(&options) >= 0) {
-        print_story(options);
+        print_trace(options);
         rules_have_failed = true;
         fail();
     }

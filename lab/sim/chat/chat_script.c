@@ -71,7 +71,7 @@ static void choose_steps(struct cluster_run *run)
     }
 }
 
-/* Every script begins with these two requests. The story shows them as one line. */
+/* Every script begins with these two requests. The trace shows them as one line. */
 static void log_in_and_create_channel(struct chat_world *world, bool recorded)
 {
     recorder_scene("ana login");

@@ -9,7 +9,7 @@
 const char crash_report_file[] = CHECKED_RULE;
 #define message_unref checks_message_unref
 
-/* A broken rule runs on after a failed INVARIANT, so that the story shows the harm. The tests of Ordem's own
+/* A broken rule runs on after a failed INVARIANT, so that the trace shows the harm. The tests of Ordem's own
  * rules set TRY_INVARIANTS, which makes a failure end the run. */
 #ifndef TRY_INVARIANTS
 #define invariant_fail checks_ignore_invariant

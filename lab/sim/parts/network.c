@@ -390,7 +390,7 @@ static void disconnect_link(struct sim_link *own, const char *reason)
 {
     cut(own, false);
     sim_log(sim.current->name, "disconnect", "\"link\":\"%s\",\"reason\":\"%s\"", own->link->name, reason);
-    if (own->link->second_name != NULL) { /* without the reason, so that a story shows the loss once */
+    if (own->link->second_name != NULL) { /* without the reason, so that a trace shows the loss once */
         sim_log(sim.current->name, "disconnect", "\"link\":\"%s\"", own->link->second_name);
     }
     if (own->link->forget) {

@@ -14,11 +14,11 @@
 
 /* ---- recorder.c: the current run ---- */
 
-#define RECORDER_STORY_LINES 15
-#define RECORDER_WHOLE_LINES 100 /* of a story that is to show all steps */
+#define RECORDER_TRACE_LINES 15
+#define RECORDER_WHOLE_LINES 100 /* of a trace that is to show all steps */
 
-/* A story never shows details. If it is too long, it leaves out messages before main events.
- * Evidence is an act of a member that a check relies on. A story shows it if the finding names that member,
+/* A trace never shows details. If it is too long, it leaves out messages before main events.
+ * Evidence is an act of a member that a check relies on. A trace shows it if the finding names that member,
  * and then never leaves it out. */
 enum recorder_level { RECORD_DETAIL, RECORD_MESSAGE, RECORD_MAIN, RECORD_EVIDENCE };
 
@@ -67,12 +67,12 @@ void recorder_scene(const char *format, ...) __attribute__((format(printf, 1, 2)
 
 void recorder_violation(unsigned property, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* The number of lines that the unabridged story has. */
+/* The number of lines that the unabridged trace has. */
 size_t recorder_length(void);
 
-/* These append the run as a story of about `lines_max` lines, as a page with a sequence diagram, and as the
+/* These append the run as a trace of about `lines_max` lines, as a page with a sequence diagram, and as the
  * steps of a scene. */
-void recorder_add_story(struct buffer *out, size_t lines_max);
+void recorder_add_trace(struct buffer *out, size_t lines_max);
 void recorder_add_picture(struct buffer *out, const char *title, const char *legend);
 void recorder_add_scene(struct buffer *out);
 
@@ -103,7 +103,7 @@ struct cluster_engine {
     unsigned scripted_stages;  /* runs of the stages below this one have steps; `lab live` can play stage 0 */
     unsigned scene_properties; /* a bit for each violation that a scene can show */
     const char *scene_part;
-    const char *legend; /* explains the notation of stories, in English; may be NULL */
+    const char *legend; /* explains the notation of traces, in English; may be NULL */
 };
 
 /* Ends the search without a verdict, because the engine cannot make this run. The rule is not at fault. */

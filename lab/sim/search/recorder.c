@@ -1,4 +1,4 @@
-/* Records the events of a simulated run, and presents them as a story, a picture and a scene. */
+/* Records the events of a simulated run, and presents them as a trace, a picture and a scene. */
 #include "lab/sim/search/cluster.h"
 
 #include "common/invariant.h"
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #define NAME_SIZE    48
-#define STORY_WIDTH  76
+#define TRACE_WIDTH  76
 #define PICTURE_ROWS 200
 
 struct recorder_item {
@@ -201,7 +201,7 @@ void recorder_violation(unsigned property, const char *format, ...)
     }
 }
 
-/* ---- the story ---- */
+/* ---- the trace ---- */
 
 /* Joins equal messages from one sender, or to one receiver, into one line. */
 static bool join(struct recorder_item *line, const struct recorder_item *item)
@@ -238,9 +238,9 @@ static bool is_shown(const struct recorder_item *item)
     return is_named_in_finding(item->from) && !is_repeated;
 }
 
-enum medium { STORY, PICTURE };
+enum medium { TRACE, PICTURE };
 
-/* Fills `lines` with the recorded events that the story or the picture shows. Returns their number. */
+/* Fills `lines` with the recorded events that the trace or the picture shows. Returns their number. */
 static size_t select_lines(enum medium medium)
 {
     lines.count = 0;
@@ -250,7 +250,7 @@ static size_t select_lines(enum medium medium)
         if (!is_shown(item) && !is_marked) {
             continue;
         }
-        bool is_joined = medium == STORY && lines.count > 0 && join(&lines.items[lines.count - 1], item);
+        bool is_joined = medium == TRACE && lines.count > 0 && join(&lines.items[lines.count - 1], item);
         if (!is_joined) {
             *memory_add(lines.items, lines.count, lines.capacity) = *item;
         }
@@ -260,7 +260,7 @@ static size_t select_lines(enum medium medium)
 
 size_t recorder_length(void)
 {
-    return select_lines(STORY);
+    return select_lines(TRACE);
 }
 
 /* Ranks a line; the lowest ranks are left out first. A repetition ranks lowest, and evidence highest. A line
@@ -273,7 +273,7 @@ static unsigned weight_of(size_t index)
     if (line->level == RECORD_EVIDENCE) {
         return RECORD_EVIDENCE;
     }
-    for (size_t i = index > RECORDER_STORY_LINES ? index - RECORDER_STORY_LINES : 0; i < index; i++) {
+    for (size_t i = index > RECORDER_TRACE_LINES ? index - RECORDER_TRACE_LINES : 0; i < index; i++) {
         const struct recorder_item *earlier = &lines.items[i];
         if (strcmp(earlier->text, line->text) == 0 && strcmp(earlier->from, line->from) == 0 &&
             strcmp(earlier->to, line->to) == 0) {
@@ -284,10 +284,10 @@ static unsigned weight_of(size_t index)
 }
 
 /* A long message is cut. A long sentence is wrapped, because it may end with a hint. */
-static void add_story_line(struct buffer *out, const struct recorder_item *item)
+static void add_trace_line(struct buffer *out, const struct recorder_item *item)
 {
     struct text line = text_of(line_of(item));
-    struct text fitting = text_of_width(line, STORY_WIDTH - 1);
+    struct text fitting = text_of_width(line, TRACE_WIDTH - 1);
 
     buffer_add_string(out, "    ");
     if (fitting.length == line.length) {
@@ -302,10 +302,10 @@ static void add_story_line(struct buffer *out, const struct recorder_item *item)
     buffer_add_char(out, '\n');
 }
 
-void recorder_add_story(struct buffer *out, size_t lines_max)
+void recorder_add_trace(struct buffer *out, size_t lines_max)
 {
     const size_t ending = 3; /* the last lines always stay */
-    size_t count = select_lines(STORY);
+    size_t count = select_lines(TRACE);
     size_t excess = count > lines_max ? count - lines_max + 1 : 0;
     size_t left_out = 0;
 
@@ -323,7 +323,7 @@ void recorder_add_story(struct buffer *out, size_t lines_max)
     }
     for (size_t i = 0; i < lines.count; i++) {
         if (lines.items[i].level != RECORD_DETAIL) {
-            add_story_line(out, &lines.items[i]);
+            add_trace_line(out, &lines.items[i]);
         }
     }
 }

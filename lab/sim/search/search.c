@@ -158,7 +158,7 @@ static bool joins_its_like(const struct cluster_run *run, size_t from, size_t to
     return before->kind == run->steps[from].kind && before->message == run->steps[from].message;
 }
 
-/* Moves equal messages next to each other, where they share a line of the story. */
+/* Moves equal messages next to each other, where they share a line of the trace. */
 static void reorder(struct property_result *result, unsigned property)
 {
     size_t count = result->smallest.count;
@@ -182,7 +182,7 @@ static void reorder(struct property_result *result, unsigned property)
 /* ---- searching ---- */
 
 /* Returns true if a failing run is a simpler example than the one found so far. A run of an earlier stage is
- * simpler, because its faults are milder. Within one stage, the run with the shorter story is simpler. */
+ * simpler, because its faults are milder. Within one stage, the run with the shorter trace is simpler. */
 static bool is_simpler(unsigned stage, size_t length, const struct property_result *than)
 {
     return than->tally.broken == 0 || stage < than->smallest.stage ||
@@ -286,7 +286,7 @@ static void save(const char *name, const char *extension, struct buffer *text)
     buffer_free(text);
 }
 
-/* Stores the story, and writes the steps, the picture and the scene. */
+/* Stores the trace, and writes the steps, the picture and the scene. */
 static void save_smallest(unsigned property)
 {
     const struct cluster_property *about = &search->task->properties[property];
@@ -300,8 +300,8 @@ static void save_smallest(unsigned property)
                  _("This run failed once, but passed when repeated. The program is not deterministic"));
     }
     memcpy(result->finding, recorder.finding, sizeof recorder.finding);
-    recorder_add_story(&text, search->limits->story_lines);
-    text_copy(result->story, sizeof result->story, buffer_text(&text));
+    recorder_add_trace(&text, search->limits->trace_lines);
+    text_copy(result->trace, sizeof result->trace, buffer_text(&text));
     buffer_clear(&text);
     buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);
     save(about->name, ".steps", &text);
@@ -579,7 +579,7 @@ static const struct search_limits limits_for_rules = {
     .shrink_s = INFINITY,
     .reorder_s = INFINITY,
     .tries_all_moves = true,
-    .story_lines = RECORDER_STORY_LINES,
+    .trace_lines = RECORDER_TRACE_LINES,
 };
 
 int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, char **argv)

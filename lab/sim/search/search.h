@@ -18,16 +18,16 @@ struct search_limits {
     double shrink_s, reorder_s;
     bool tries_all_moves; /* otherwise reordering only moves a step behind one with the same message */
 
-    size_t story_lines;
+    size_t trace_lines;
     bool saves_only_first; /* of the violated properties */
 };
 
 struct property_result {
     struct try_tally tally;
     struct cluster_run smallest;
-    size_t length; /* of the smallest run's story, in lines */
+    size_t length; /* of the smallest run's trace, in lines */
     char finding[sizeof recorder.finding];
-    char story[RECORDER_WHOLE_LINES * 160];
+    char trace[RECORDER_WHOLE_LINES * 160];
 };
 
 struct search_share {
@@ -78,7 +78,7 @@ void cluster_print_held(struct try_tally tally);
 /* Prints a line such as "  All steps: lab try paxos --again agreement --rule FILE". */
 void cluster_print_command(const struct cluster_search *search, const char *label, const char *options);
 
-/* Prints the story of the smallest run, and where to see more. `legend` may be NULL. `again` has the options
+/* Prints the trace of the smallest run, and where to see more. `legend` may be NULL. `again` has the options
  * that repeat it. */
 void cluster_print_smallest(const struct cluster_search *search, unsigned property, const char *title,
                             const char *legend, const char *again);

@@ -27,13 +27,13 @@ const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned
     return is_visible ? NULL : _("lab live cannot show this violation");
 }
 
-/* Prefers the earlier stage, and then the shorter story. Stories that are shown in full count as equal. */
+/* Prefers the earlier stage, and then the shorter trace. Traces that are shown in full count as equal. */
 static bool is_clearer(const struct property_result *result, const struct property_result *than)
 {
     if (result->smallest.stage != than->smallest.stage) {
         return result->smallest.stage < than->smallest.stage;
     }
-    return than->length > RECORDER_STORY_LINES && result->length < than->length;
+    return than->length > RECORDER_TRACE_LINES && result->length < than->length;
 }
 
 unsigned cluster_find_shown(const struct cluster_search *search)
@@ -79,7 +79,7 @@ void cluster_print_smallest(const struct cluster_search *search, unsigned proper
 
     wrap_paragraph(&finding, "  ✗ ", STRING_OF("%s.", result->finding));
     printf(_("\n  The smallest run found that breaks \"%s\":\n"), title);
-    printf("%s%s\n", result->story, buffer_string(&finding));
+    printf("%s%s\n", result->trace, buffer_string(&finding));
     buffer_free(&finding);
     if (legend != NULL) {
         printf("  %s\n", legend);
@@ -94,7 +94,7 @@ void cluster_add_smallest(const struct cluster_search *search, unsigned property
     const char *name = search->task->properties[property].name;
 
     cJSON_AddStringToObject(item, "story", result->finding);
-    cJSON_AddStringToObject(item, "run", result->story);
+    cJSON_AddStringToObject(item, "run", result->trace);
     cJSON_AddStringToObject(item, "picture", cluster_saved_path(search, name, ".html"));
     if (cluster_scene_obstacle(search, property) == NULL) {
         cJSON_AddStringToObject(item, "scene", cluster_saved_path(search, name, ".scene"));

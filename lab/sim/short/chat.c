@@ -194,7 +194,7 @@ static void heal(void)
     if (world.cut_off != NO_PROCESS) {
         TELL(name_of(world.cut_off), _("%s reaches the other servers again"), name_of(world.cut_off));
         recorder_mark(name_of(world.cut_off), DIAGRAM_HEAL);
-        story_note_change(world.cut_off);
+        trace_note_change(world.cut_off);
         world.cut_off = NO_PROCESS;
     }
     start_dead_servers(NO_PROCESS);
@@ -264,16 +264,16 @@ static bool has_primary(void)
     return clients_next_server() != NO_PROCESS;
 }
 
-/* Starts the servers, and waits for a primary. The story omits those steps. If none is elected, the first
+/* Starts the servers, and waits for a primary. The trace omits those steps. If none is elected, the first
  * post will report the stall. */
 static void begin(void)
 {
-    story_hide_repetitions(true);
-    story_mute(true);
+    trace_hide_repetitions(true);
+    trace_mute(true);
     start_dead_servers(NO_PROCESS);
     pass_time(PATIENCE, has_primary);
     pass_time(500 * MS, NULL);
-    story_mute(false);
+    trace_mute(false);
     chat.settled_at_us = 0;
     for (unsigned server = 0; server < world.count; server++) {
         if (world_listener(server, ADDRESS_REQUESTS) != NULL) {

@@ -145,14 +145,14 @@ static unsigned client_of(unsigned request)
     return request < chat.post_count ? chat.posts[request].client : 0;
 }
 
-/* An answer does not repeat the text of its post, so the story adds it: "publish A: OK". */
+/* An answer does not repeat the text of its post, so the trace adds it: "publish A: OK". */
 static void tell_answer(unsigned server, unsigned request, struct text bytes)
 {
     char words[CONTENT_WORDS_SIZE];
     struct text rest = text_of(content_words(bytes, words));
     bool is_of_post = request < chat.post_count && text_skip(&rest, "publish ");
 
-    story_tell_message(name_of(server), client_names[client_of(request)],
+    trace_tell_message(name_of(server), client_names[client_of(request)],
                        is_of_post ? STRING_OF("publish %c: %s", text_of_post(request), rest.bytes) : words);
 }
 
@@ -165,7 +165,7 @@ static void on_answer(unsigned server, unsigned request, struct text bytes)
     bool is_ok = text_is_one_of(text_of(content_string(answer, "status")), "OK sucesso");
 
     if (client->request == request && is_ok) {
-        story_note_change(NO_PROCESS);
+        trace_note_change(NO_PROCESS);
     }
     tell_answer(server, request, bytes);
     if (client->request == request && is_ok) {
@@ -232,7 +232,7 @@ static void ask(unsigned client)
         struct text bytes = text_of(json);
 
         chat.last_asked = server;
-        story_tell_message(client_names[client], name_of(server), content_words(bytes, words));
+        trace_tell_message(client_names[client], name_of(server), content_words(bytes, words));
         chat_after_step(server, world_dispatch(server, event, bytes));
         cJSON_free(json);
     }

@@ -162,7 +162,7 @@ static void add_value(struct buffer *out, const cJSON *value)
     }
 }
 
-/* True for a field that a story omits, such as the sender, which the line names already, or an unused field
+/* True for a field that a trace omits, such as the sender, which the line names already, or an unused field
  * of Paxos, which is 0. */
 static bool is_hidden(const cJSON *message, const cJSON *field)
 {

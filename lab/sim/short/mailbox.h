@@ -44,7 +44,7 @@ enum act_kind {
     ACT_DELIVER,
     ACT_FILE_CALL, /* only the one after which the process is killed; its bytes name the call */
 
-    /* These have no effect. A process reports them only for a story. */
+    /* These have no effect. A process reports them only for a trace. */
     ACT_HOLD,         /* its number is that of the command */
     ACT_DISCARD,      /* the same */
     ACT_CANCEL_TIMER, /* its bytes are a struct timer_change */
@@ -64,7 +64,7 @@ struct act {
 
 struct mailbox {
     uint64_t now_us; /* the clock of all processes */
-    bool has_story;  /* the engine keeps what the processes print */
+    bool has_trace;  /* the engine keeps what the processes print */
     struct step_event event;
 
     /* The results of a step. */

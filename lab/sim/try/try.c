@@ -10,7 +10,7 @@
 #include "common/system/terminal.h"
 #include "lab/report/matrix.h"
 #include "lab/rule/rule_program.h"
-#include "lab/sim/try/log_story.h"
+#include "lab/sim/try/log_trace.h"
 #include "lab/sim/try/try_answer.h"
 #include "lab/sim/try/try_saved.h"
 #include "lab/sim/try/try_search.h"
@@ -99,7 +99,7 @@ static int wait_for(pid_t child, int errors, struct buffer *tail)
 
 static void print_step(struct text line)
 {
-    log_story_print_line(line, stderr);
+    log_trace_print_line(line, stderr);
 }
 
 /* Repeats a saved run in this process, where a debugger sees it and the rule may print. */

@@ -6,7 +6,7 @@
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_watch.h"
 #include "lab/sim/harness/checks.h"
-#include "lab/sim/try/log_story.h"
+#include "lab/sim/try/log_trace.h"
 #include "lab/sim/try/try_saved.h"
 #include "lab/sim/try/try_search.h"
 
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define STORY_LINES 15
+#define TRACE_LINES 15
 #define CRASH_LINES 6  /* the steps that are shown before a crash */
 #define TITLE_WIDTH 21 /* columns of the longest title of a guarantee, in Portuguese */
 
@@ -146,8 +146,8 @@ static void print_finding(struct search *search, unsigned finding)
     search_replay_smallest(search, finding);
     saved_run_write(search, finding);
     if (finding < FINDING_PROBLEM) {
-        struct text story = explanation_without_doubt(verdict);
-        buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)story.length, story.bytes);
+        struct text trace = explanation_without_doubt(verdict);
+        buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)trace.length, trace.bytes);
     } else {
         buffer_add_format(&sentence, _("In %" PRIu64 " of %" PRIu64 " runs: %s."),
                           search->tallies[FINDING_PROBLEM].broken, search->runs,
@@ -158,7 +158,7 @@ static void print_finding(struct search *search, unsigned finding)
     buffer_free(&sentence);
     print_unsimulated(page);
     fputs(_("\n\n  The smallest run that was found:\n"), page->out);
-    log_story_print(search_last_log(search), &search->history, verdict, STORY_LINES, page);
+    log_trace_print(search_last_log(search), &search->history, verdict, TRACE_LINES, page);
     print_commands(search, finding);
 }
 
@@ -320,7 +320,7 @@ void answer_print_crash(struct search *search, int signal, struct text errors)
         printf(_("  %s crashes (%s)."), search->rule, strsignal(signal));
     }
     printf(_(" The last steps before it:\n\n"));
-    log_story_print(search_last_log(search), NULL, NULL, CRASH_LINES, &search->page);
+    log_trace_print(search_last_log(search), NULL, NULL, CRASH_LINES, &search->page);
     putchar('\n');
     while (errors.length > 0) {
         char line[240];

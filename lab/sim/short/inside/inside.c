@@ -46,7 +46,7 @@ void inside_give_up(const char *remedy)
  * later lines can explain why a process ends. */
 static void mark_printed(void)
 {
-    if (inside_incarnation.mailbox->has_story) {
+    if (inside_incarnation.mailbox->has_trace) {
         inside_incarnation.mailbox->printed_at_act = (size_t)lseek(STDOUT_FILENO, 0, SEEK_END);
     }
 }
@@ -69,10 +69,10 @@ static void report(struct act act, const char *bytes)
 }
 
 /* Remarks may fill only a small part of the mailbox, so that a run does the same with and without its
- * story. */
+ * trace. */
 void inside_remark(struct act act, const void *bytes)
 {
-    if (inside_incarnation.mailbox->has_story &&
+    if (inside_incarnation.mailbox->has_trace &&
         inside_incarnation.mailbox->act_count < MAILBOX_ACTS_MAX / 16) {
         report(act, bytes);
     }
@@ -100,7 +100,7 @@ void inside_after_file_call(const char *call)
     }
 }
 
-/* An output is reported even if the process dies just before it, so that the story can name it. The engine
+/* An output is reported even if the process dies just before it, so that the trace can name it. The engine
  * knows from `dies_at` that it has not happened. */
 void inside_output(struct act act, const char *bytes)
 {

@@ -43,7 +43,7 @@ char *inside_print(const cJSON *message);
 /* Reports an ACT_SEND or an ACT_DELIVER. The process may be killed just before or just after it. */
 void inside_output(struct act act, const char *bytes);
 
-/* Reports an act without an effect, if the run has a story. */
+/* Reports an act without an effect, if the run has a trace. */
 void inside_remark(struct act act, const void *bytes);
 
 /* Call it after a call that has changed a file. The process may be killed here. */

@@ -1,22 +1,22 @@
 /* The log of a simulated run as sentences, and as a scene for `lab live`. */
-#ifndef ORDEM_RULES_LOG_STORY_H
-#define ORDEM_RULES_LOG_STORY_H
+#ifndef ORDEM_LOG_TRACE_H
+#define ORDEM_LOG_TRACE_H
 
 #include "lab/report/report_page.h"
 #include "lab/sim/try/try.h"
 
 /* Prints one log line as a sentence. Events without a sentence print nothing. */
-void log_story_print_line(struct text line, FILE *out);
+void log_trace_print_line(struct text line, FILE *out);
 
 /* Prints at most `most` lines that explain the verdict, or the last lines of the run if `verdict` is NULL. */
-void log_story_print(struct text log, const struct history *history, const struct verdict *verdict,
+void log_trace_print(struct text log, const struct history *history, const struct verdict *verdict,
                      size_t most, const struct page *page);
 
-#define STORY_RULES_FOLDER "rules" /* beside a scene: the copy of the rules that it plays */
+#define TRACE_RULES_FOLDER "rules" /* beside a scene: the copy of the rules that it plays */
 
 /* Appends a scene that repeats the run. Returns false if `lab live` cannot repeat its faults or compile its
  * rule. */
-bool log_story_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
+bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
                          struct buffer *scene);
 
 #endif

@@ -1,4 +1,4 @@
-/* Adds to a story what a process has printed: its warnings, its last words, and the line of its crash. */
+/* Adds to a trace what a process has printed: its warnings, its last words, and the line of its crash. */
 #include "lab/sim/short/world.h"
 
 #include "common/short/lab_network.h"
@@ -32,15 +32,15 @@ static void tell_printed(unsigned process, struct text line, bool explains_end)
 
     text_make_printable(sentence);
     if (explains_end) {
-        story_tell(name, sentence);
+        trace_tell(name, sentence);
     } else if (is_warning(line)) {
-        story_tell_if_news(name, sentence);
+        trace_tell_if_news(name, sentence);
     } else {
         recorder_act(RECORD_DETAIL, name, sentence);
     }
 }
 
-size_t story_count_lines(struct text text)
+size_t trace_count_lines(struct text text)
 {
     size_t count = 0;
 
@@ -69,7 +69,7 @@ static bool is_frame(struct text line)
     return read_frame(line, &number, &function);
 }
 
-void story_tell_output(unsigned process)
+void trace_tell_output(unsigned process)
 {
     struct buffer output = {0};
 
@@ -80,7 +80,7 @@ void story_tell_output(unsigned process)
     struct text rest = buffer_text(&output);
     bool has_ended = !is_running(process) && !mailbox->has_killed_itself;
 
-    for (size_t left = story_count_lines(rest); left > 0; left--) {
+    for (size_t left = trace_count_lines(rest); left > 0; left--) {
         bool follows_acts = rest.length <= process_printed_after_acts();
         struct text line = text_take(&rest, '\n');
         bool explains_end = has_ended && left <= LAST_WORDS && follows_acts && line.length > 0;
@@ -117,7 +117,7 @@ static void tell_frames(const char *name, char place[SHORT_STRING_MAX])
     buffer_free(&output);
 }
 
-void story_tell_end(unsigned process, bool fails)
+void trace_tell_end(unsigned process, bool fails)
 {
     const char *name = name_of(process);
     int status = world.processes[process].status;

@@ -1,4 +1,4 @@
-/* Adds to a story the files that a process finds at its restart. */
+/* Adds to a trace the files that a process finds at its restart. */
 #include "lab/sim/short/world.h"
 
 #include "common/system/file.h"
@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILES_MAX   3     /* of more files, the story has only the list */
+#define FILES_MAX   3     /* of more files, the trace has only the list */
 #define BYTES_MAX   65536 /* the same for a larger file */
 #define LINES_MAX   6     /* of a longer file, it has the last lines */
 #define WHOLE_BYTES 420   /* in a larger file, a long line loses its middle */
@@ -43,7 +43,7 @@ static void listing_free(struct listing *listing)
     free(listing->entries);
 }
 
-void story_list_files(unsigned process, struct buffer *out)
+void trace_list_files(unsigned process, struct buffer *out)
 {
     struct listing listing;
 
@@ -103,7 +103,7 @@ static void show_ends_of_line(struct text line)
 static void show_lines(struct text content)
 {
     struct text rest = text_trim(content);
-    size_t left = story_count_lines(rest);
+    size_t left = trace_count_lines(rest);
 
     if (left > LINES_MAX) {
         TELL("", "  | …");
@@ -160,7 +160,7 @@ static bool has_changed(unsigned process, int file, struct text content)
     return hashes[process][file] != earlier;
 }
 
-void story_show_files(unsigned process)
+void trace_show_files(unsigned process)
 {
     struct listing listing;
     struct buffer content = {0};

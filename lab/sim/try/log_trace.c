@@ -1,4 +1,4 @@
-#include "lab/sim/try/log_story.h"
+#include "lab/sim/try/log_trace.h"
 
 #include "common/base/random.h"
 #include "common/base/words.h"
@@ -11,7 +11,7 @@
 #define SCENE_STEPS_MAX 190
 
 /* The fields of a log line; "" where it has none. */
-struct story_line {
+struct trace_line {
     char node[16], event[24], sender[16], key[16], value[16], seq[16], epoch[16], stamp[48], from[16];
     char receiver[16];
     uint64_t content;   /* a hash of the whole message */
@@ -20,18 +20,18 @@ struct story_line {
     int64_t wall_us;
     char sentence[160]; /* without its subject, the node */
     bool marked;        /* the verdict cites it */
-    bool hidden;        /* the story is too long for it */
+    bool hidden;        /* the trace is too long for it */
 };
 
 /* `events` are separated by spaces. */
-static bool is_event(const struct story_line *line, const char *events)
+static bool is_event(const struct trace_line *line, const char *events)
 {
     return text_is_one_of(text_of(line->event), events);
 }
 
 /* ---- sentences ---- */
 
-static const char *find_verb(const struct story_line *line)
+static const char *find_verb(const struct trace_line *line)
 {
     static const struct {
         const char *event, *verb;
@@ -67,7 +67,7 @@ static const char *find_verb(const struct story_line *line)
     return NULL;
 }
 
-static void add_message(const struct story_line *line, struct buffer *out)
+static void add_message(const struct trace_line *line, struct buffer *out)
 {
     if (line->value[0] != '\0') {
         buffer_add_format(out, " SET %s=\"%s\"", line->key, line->value);
@@ -86,12 +86,12 @@ static void add_message(const struct story_line *line, struct buffer *out)
     if (line->seq[0] != '\0') {
         buffer_add_format(out, _(", number %s"), line->seq);
     }
-    if (line->epoch[0] != '\0' && strcmp(line->epoch, "1") != 0) { /* most stories have only the first */
+    if (line->epoch[0] != '\0' && strcmp(line->epoch, "1") != 0) { /* most traces have only the first */
         buffer_add_format(out, _(" in epoch %s"), line->epoch);
     }
 }
 
-static void describe(struct story_line *line)
+static void describe(struct trace_line *line)
 {
     struct buffer out = {0};
 
@@ -135,10 +135,10 @@ static uint64_t hash_message(const struct json_object *object)
     return hash;
 }
 
-static struct story_line read_line(struct text text)
+static struct trace_line read_line(struct text text)
 {
     struct json_object object = {0};
-    struct story_line line = {0};
+    struct trace_line line = {0};
     char type[8] = "";
     char time[CLOCK_TEXT_LENGTH + 1] = "";
 
@@ -177,9 +177,9 @@ static struct story_line read_line(struct text text)
     return line;
 }
 
-void log_story_print_line(struct text text, FILE *out)
+void log_trace_print_line(struct text text, FILE *out)
 {
-    struct story_line line = read_line(text);
+    struct trace_line line = read_line(text);
 
     if (line.sentence[0] != '\0') {
         fprintf(out, "  %-10s %s\n", line.node, line.sentence);
@@ -188,26 +188,26 @@ void log_story_print_line(struct text text, FILE *out)
 
 /* ---- choosing the lines ---- */
 
-struct story {
-    struct story_line *lines;
+struct trace {
+    struct trace_line *lines;
     size_t count, capacity;
     bool has_rule_messages; /* then any node can keep another from delivering */
     bool has_lost_connection;
 };
 
-static bool asks_for_commands(const struct story_line *line)
+static bool asks_for_commands(const struct trace_line *line)
 {
     return is_event(line, "recover") && line->from[0] == '\0';
 }
 
 /* True if the node has asked for commands already, and only such requests have followed. */
-static bool repeats_request(const struct story *story, const struct story_line *line)
+static bool repeats_request(const struct trace *trace, const struct trace_line *line)
 {
     if (!asks_for_commands(line)) {
         return false;
     }
-    for (size_t i = story->count; i > 0 && asks_for_commands(&story->lines[i - 1]); i--) {
-        if (strcmp(story->lines[i - 1].node, line->node) == 0) {
+    for (size_t i = trace->count; i > 0 && asks_for_commands(&trace->lines[i - 1]); i--) {
+        if (strcmp(trace->lines[i - 1].node, line->node) == 0) {
             return true;
         }
     }
@@ -216,15 +216,15 @@ static bool repeats_request(const struct story *story, const struct story_line *
 
 /* True if the node has already received this message as often as it was sent. A numbered message does not
  * count: the rules of parts 3 and 4 log its repeats as discarded. */
-static bool is_brokers_repeat(const struct story *story, const struct story_line *line)
+static bool is_brokers_repeat(const struct trace *trace, const struct trace_line *line)
 {
     unsigned sends = 0;
     unsigned receipts = 0;
 
-    if (!story->has_lost_connection || !is_event(line, "receive") || line->seq[0] != '\0') {
+    if (!trace->has_lost_connection || !is_event(line, "receive") || line->seq[0] != '\0') {
         return false;
     }
-    for (const struct story_line *earlier = story->lines; earlier < story->lines + story->count; earlier++) {
+    for (const struct trace_line *earlier = trace->lines; earlier < trace->lines + trace->count; earlier++) {
         if (earlier->content == line->content) {
             sends += is_event(earlier, "send");
             receipts += is_event(earlier, "receive") && strcmp(earlier->node, line->node) == 0;
@@ -234,34 +234,34 @@ static bool is_brokers_repeat(const struct story *story, const struct story_line
 }
 
 /* Leaves out the start of the processes, the line after "duplicate", and repeated requests. */
-static struct story read_story(struct text log)
+static struct trace read_trace(struct text log)
 {
-    struct story story = {0};
+    struct trace trace = {0};
     bool follows_duplicate = false;
 
     while (log.length > 0) {
-        struct story_line line = read_line(text_take(&log, '\n'));
-        bool is_start = story.count == 0 && is_event(&line, "recover elect");
-        bool is_repetition = follows_duplicate || repeats_request(&story, &line);
-        if (is_event(&line, "trigger") && line.value[0] != '\0' && story.count > 0 &&
-            is_event(&story.lines[story.count - 1], "request")) {
-            story.lines[story.count - 1].wall_us = line.wall_us; /* the judge cites the trigger */
+        struct trace_line line = read_line(text_take(&log, '\n'));
+        bool is_start = trace.count == 0 && is_event(&line, "recover elect");
+        bool is_repetition = follows_duplicate || repeats_request(&trace, &line);
+        if (is_event(&line, "trigger") && line.value[0] != '\0' && trace.count > 0 &&
+            is_event(&trace.lines[trace.count - 1], "request")) {
+            trace.lines[trace.count - 1].wall_us = line.wall_us; /* the judge cites the trigger */
         }
-        if (is_brokers_repeat(&story, &line)) {
+        if (is_brokers_repeat(&trace, &line)) {
             line.is_repeat = true;
             describe(&line);
         }
         if (line.sentence[0] != '\0' && !is_start && !is_repetition) {
-            *memory_add(story.lines, story.count, story.capacity) = line;
+            *memory_add(trace.lines, trace.count, trace.capacity) = line;
         }
-        story.has_rule_messages |= line.between_rules;
-        story.has_lost_connection |= is_event(&line, "connection_lost");
+        trace.has_rule_messages |= line.between_rules;
+        trace.has_lost_connection |= is_event(&line, "connection_lost");
         follows_duplicate = is_event(&line, "duplicate");
     }
-    return story;
+    return trace;
 }
 
-static bool is_same_message(const struct story_line *a, const struct story_line *b)
+static bool is_same_message(const struct trace_line *a, const struct trace_line *b)
 {
     return strcmp(a->sender, b->sender) == 0 && strcmp(a->value, b->value) == 0 &&
            strcmp(a->stamp, b->stamp) == 0;
@@ -275,9 +275,9 @@ static bool is_involved(const struct verdict *verdict, const char *node)
 }
 
 /* True if the network later repeats this message to the same node, or loses a copy of it. */
-static bool is_repeated(const struct story *story, const struct story_line *line)
+static bool is_repeated(const struct trace *trace, const struct trace_line *line)
 {
-    for (const struct story_line *later = line + 1; later < story->lines + story->count; later++) {
+    for (const struct trace_line *later = line + 1; later < trace->lines + trace->count; later++) {
         if (is_event(later, "duplicate loss") && strcmp(later->node, line->node) == 0 &&
             is_same_message(later, line)) {
             return true;
@@ -286,7 +286,7 @@ static bool is_repeated(const struct story *story, const struct story_line *line
     return false;
 }
 
-/* If the story is too long, the lines of the lowest rank are left out first. */
+/* If the trace is too long, the lines of the lowest rank are left out first. */
 enum line_rank {
     RANK_NEVER_SHOWN,
     RANK_BACKGROUND, /* pauses, answers, and messages between rules that cause no delivery */
@@ -295,11 +295,11 @@ enum line_rank {
     RANK_ESSENTIAL,
 };
 
-static enum line_rank rank_line(const struct story *story, size_t at, const struct verdict *verdict)
+static enum line_rank rank_line(const struct trace *trace, size_t at, const struct verdict *verdict)
 {
-    const struct story_line *line = &story->lines[at];
+    const struct trace_line *line = &trace->lines[at];
     bool involved = is_involved(verdict, line->node);
-    bool has_effect = at + 1 < story->count && strcmp(line[1].node, line->node) == 0 &&
+    bool has_effect = at + 1 < trace->count && strcmp(line[1].node, line->node) == 0 &&
                       is_event(&line[1], "send deliver hold discard");
     bool is_discarded = has_effect && is_event(&line[1], "discard");
     bool causes_delivery = has_effect && is_event(line, "receive") && is_event(&line[1], "deliver");
@@ -321,7 +321,7 @@ static enum line_rank rank_line(const struct story *story, size_t at, const stru
         return involved || is_event(line, "ok") ? RANK_BACKGROUND : RANK_NEVER_SHOWN;
     }
     if (is_event(line, "receive")) {
-        return (involved || story->has_rule_messages) && !has_effect ? RANK_IDLE_RECEIPT : RANK_NEVER_SHOWN;
+        return (involved || trace->has_rule_messages) && !has_effect ? RANK_IDLE_RECEIPT : RANK_NEVER_SHOWN;
     }
     if (is_event(line, "deliver hold discard recover")) {
         return involved ? RANK_DECISION : RANK_NEVER_SHOWN;
@@ -331,45 +331,45 @@ static enum line_rank rank_line(const struct story *story, size_t at, const stru
 
 /* Marks the evidence, and hides lines of low ranks until `most` are left. Returns how many are left, which
  * may be more. */
-static size_t shorten(struct story *story, const struct history *history, const struct verdict *verdict,
+static size_t shorten(struct trace *trace, const struct history *history, const struct verdict *verdict,
                       size_t most)
 {
     size_t end = 0;
     size_t left = SIZE_MAX;
 
-    for (size_t i = 0; i < story->count; i++) {
+    for (size_t i = 0; i < trace->count; i++) {
         for (size_t e = 0; e < verdict->evidence_count; e++) {
-            story->lines[i].marked |=
-                history->events[verdict->evidence[e]].wall_us == story->lines[i].wall_us;
+            trace->lines[i].marked |=
+                history->events[verdict->evidence[e]].wall_us == trace->lines[i].wall_us;
         }
-        if (story->lines[i].marked) {
+        if (trace->lines[i].marked) {
             end = i + 1;
         }
     }
     /* If a delivery proves the violation, later lines explain nothing. */
-    if (end > 0 && is_event(&story->lines[end - 1], "deliver") && verdict->evidence_count > 1) {
-        story->count = end;
+    if (end > 0 && is_event(&trace->lines[end - 1], "deliver") && verdict->evidence_count > 1) {
+        trace->count = end;
     }
     for (enum line_rank rank = RANK_NEVER_SHOWN; rank < RANK_DECISION && left > most; rank++) {
         left = 0;
-        for (size_t i = 0; i < story->count; i++) {
-            story->lines[i].hidden = rank_line(story, i, verdict) <= rank;
-            left += !story->lines[i].hidden;
+        for (size_t i = 0; i < trace->count; i++) {
+            trace->lines[i].hidden = rank_line(trace, i, verdict) <= rank;
+            left += !trace->lines[i].hidden;
         }
     }
     return left;
 }
 
-void log_story_print(struct text log, const struct history *history, const struct verdict *verdict,
+void log_trace_print(struct text log, const struct history *history, const struct verdict *verdict,
                      size_t most, const struct page *page)
 {
-    struct story story = read_story(log);
-    size_t left = verdict != NULL ? shorten(&story, history, verdict, most) : story.count;
+    struct trace trace = read_trace(log);
+    size_t left = verdict != NULL ? shorten(&trace, history, verdict, most) : trace.count;
     size_t excess = left > most ? left - most + 1 : 0;
     bool shows_repeat = false;
 
-    for (size_t i = 0; i < story.count; i++) {
-        const struct story_line *line = &story.lines[i];
+    for (size_t i = 0; i < trace.count; i++) {
+        const struct trace_line *line = &trace.lines[i];
         if (!line->hidden && !line->marked && (!line->is_repeat || shows_repeat) && excess > 0) {
             excess--;
             if (excess == 0) {
@@ -385,12 +385,12 @@ void log_story_print(struct text log, const struct history *history, const struc
     if (shows_repeat) {
         fputs(_("  A lost connection can repeat a message. The rule must ignore the copy.\n"), page->out);
     }
-    free(story.lines);
+    free(trace.lines);
 }
 
 /* ---- a scene ---- */
 
-static bool is_playable(const struct story_line *line)
+static bool is_playable(const struct trace_line *line)
 {
     bool installs_state = line->from[0] != '\0';
 
@@ -399,7 +399,7 @@ static bool is_playable(const struct story_line *line)
 }
 
 /* Appends the action of `lab live` that causes this line. */
-static void add_action(const struct story *story, const struct story_line *line, struct buffer *scene)
+static void add_action(const struct trace *trace, const struct trace_line *line, struct buffer *scene)
 {
     const char *verb = "let";
 
@@ -409,7 +409,7 @@ static void add_action(const struct story *story, const struct story_line *line,
     }
     if (is_event(line, "loss")) {
         verb = "lose";
-    } else if (is_repeated(story, line)) {
+    } else if (is_repeated(trace, line)) {
         verb = "duplicate";
     }
     if (line->between_rules) {
@@ -419,11 +419,11 @@ static void add_action(const struct story *story, const struct story_line *line,
     }
 }
 
-bool log_story_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
+bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
                          struct buffer *scene)
 {
     const char *file = getenv(TRY_FILE_VARIABLE);
-    struct story story = read_story(log);
+    struct trace trace = read_trace(log);
     bool has_own_header = file != NULL && getenv(RULE_PROGRAM_VARIABLE) != NULL;
     bool possible = !has_own_header; /* lab live cannot compile such a rule */
     unsigned steps = 0;
@@ -431,10 +431,10 @@ bool log_story_add_scene(const struct try_task *task, enum guarantee broken, str
     buffer_add_format(scene, "title ✗ %s\npart %s 3\n", guarantee_title(broken),
                       task->promises != 0 ? "parte2" : task->name);
     if (file != NULL) {
-        buffer_add_format(scene, "rule %s\n", STORY_RULES_FOLDER);
+        buffer_add_format(scene, "rule %s\n", TRACE_RULES_FOLDER);
     }
-    for (size_t i = 0; i < story.count && possible; i++) {
-        const struct story_line *line = &story.lines[i];
+    for (size_t i = 0; i < trace.count && possible; i++) {
+        const struct trace_line *line = &trace.lines[i];
         possible = is_playable(line) && steps < SCENE_STEPS_MAX;
         if (!is_event(line, "request receive duplicate loss")) {
             continue;
@@ -443,10 +443,10 @@ bool log_story_add_scene(const struct try_task *task, enum guarantee broken, str
         if (steps == 0) {
             buffer_add_string(scene, "  hold\n");
         }
-        add_action(&story, line, scene);
+        add_action(&trace, line, scene);
         steps++;
     }
     buffer_add_format(scene, "  expect violated %s\n", guarantee_name(broken));
-    free(story.lines);
+    free(trace.lines);
     return possible && steps > 0;
 }
