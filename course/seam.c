@@ -6,7 +6,7 @@
 #include "course/engine/program/solution.h"
 #include "course/engine/real_command/real_command.h"
 #include "course/grade/grade.h"
-#include "course/live/exercise_cast.h"
+#include "course/live/exercise_backend.h"
 #include "lab/base/encoding.h"
 #include "lab/sim/try/try_build.h"
 
@@ -123,7 +123,7 @@ int course_provide(char **argv, struct error *error)
     return 0;
 }
 
-const struct cast_kind *course_cast(void)
+const struct backend_kind *course_backend(void)
 {
-    return &exercise_cast;
+    return &exercise_backend;
 }

@@ -4,7 +4,7 @@
  *     server.c, page/             the web server, and the page
  *     session.c, recording.c      keep the logs of each scene, and save it as a page
  *     player.c, question.c        play the script of one scene, and ask its questions
- *     cast.c                      its processes: part_cast.c with users.c, or the course's
+ *     backend.c                   its processes: part_backend.c with users.c, or the course's
  *     board.c                     the cards that show these processes
  *     scene_list.c                finds the scenes
  *     scene.c, cue.c              parse a scene, and each of its actions */

@@ -1,5 +1,5 @@
 /* Performs the cues of a scene in the world of an exercise, and shows their effects on a board. It needs no
- * event loop, so both `lab live` (exercise_cast.c) and the page in the browser use it. */
+ * event loop, so both `lab live` (exercise_backend.c) and the page in the browser use it. */
 #ifndef ORDEM_SCENE_RUN_H
 #define ORDEM_SCENE_RUN_H
 

@@ -86,12 +86,12 @@ static bool show_scene(struct session *session)
     if (has_started) {
         player_next(player);
     } else if (session->host.interrupts == 0) {
-        session_print_error(&player->cast.notice);
+        session_print_error(&player->backend.notice);
     }
     bool goes_on = has_started || session->scenes.count > 1 || session->host.interrupts > 0;
     while (goes_on && session->host.interrupts == 0 && server.next_scene == SERVER_NO_SCENE) {
         server.is_busy = false;
-        cast_turn(&player->cast);
+        backend_turn(&player->backend);
         if (server.queued > 0) {
             perform_queued(session);
         }

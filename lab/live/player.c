@@ -10,12 +10,12 @@
 
 static const struct cue oldest_message = {.verb = CUE_LET, .card = SCENE_NO_CARD};
 
-static void on_turn(struct cast *cast)
+static void on_turn(struct backend *backend)
 {
-    struct player *player = container_of(cast, struct player, cast);
+    struct player *player = container_of(backend, struct player, backend);
 
-    if (cast_is_settled(cast)) {
-        question_answer_from_board(&player->question, &cast->board);
+    if (backend_is_settled(backend)) {
+        question_answer_from_board(&player->question, &backend->board);
     }
     if (player->on_turn != NULL) {
         player->on_turn(player);
@@ -26,7 +26,7 @@ static void on_turn(struct cast *cast)
 
 static bool move_message(struct player *player, const struct cue *cue, const struct board_item *message)
 {
-    struct cast *cast = &player->cast;
+    struct backend *backend = &player->backend;
     uint64_t pause_ms = 0;
 
     if (player->is_watched && cue->line > 0) {
@@ -35,11 +35,11 @@ static bool move_message(struct player *player, const struct cue *cue, const str
     if (question_is_in_words(&player->question) || player->question.ask.card == message->card) {
         question_close(&player->question);
     }
-    uint64_t shown_ms = cast->host->time_ms + pause_ms;
-    cast->deadline_ms += pause_ms;
-    bool goes_on = cast->kind->move(cast, message, cue->verb);
-    while (goes_on && cast->host->time_ms < shown_ms) {
-        goes_on = cast_wait_more(cast);
+    uint64_t shown_ms = backend->host->time_ms + pause_ms;
+    backend->deadline_ms += pause_ms;
+    bool goes_on = backend->kind->move(backend, message, cue->verb);
+    while (goes_on && backend->host->time_ms < shown_ms) {
+        goes_on = backend_wait_more(backend);
     }
     return goes_on;
 }
@@ -48,15 +48,15 @@ static bool move_message(struct player *player, const struct cue *cue, const str
  * cue is then skipped. */
 static bool move_one(struct player *player, const struct cue *cue)
 {
-    struct cast *cast = &player->cast;
+    struct backend *backend = &player->backend;
     bool may_be_gone = player->has_chosen || cue->line == 0;
     const struct board_item *message;
 
-    while ((message = board_find_message(&cast->board, cue)) == NULL) {
-        if (may_be_gone && cast->is_quiet) {
+    while ((message = board_find_message(&backend->board, cue)) == NULL) {
+        if (may_be_gone && backend->is_quiet) {
             return true;
         }
-        if (!cast_wait_more(cast)) {
+        if (!backend_wait_more(backend)) {
             return false;
         }
     }
@@ -66,13 +66,13 @@ static bool move_one(struct player *player, const struct cue *cue)
 /* Moves all messages that the cue selects, including new ones that they cause. */
 static bool move_all(struct player *player, const struct cue *cue)
 {
-    struct cast *cast = &player->cast;
+    struct backend *backend = &player->backend;
 
     for (unsigned moved = 0; moved < MOVE_ALL_MAX; moved++) {
-        if (board_find_message(&cast->board, cue) == NULL && !cast_settle(cast)) {
+        if (board_find_message(&backend->board, cue) == NULL && !backend_settle(backend)) {
             return false;
         }
-        const struct board_item *message = board_find_message(&cast->board, cue);
+        const struct board_item *message = board_find_message(&backend->board, cue);
         if (message == NULL) {
             break;
         }
@@ -85,22 +85,22 @@ static bool move_all(struct player *player, const struct cue *cue)
 
 /* ---- cues ---- */
 
-static bool is_fulfilled(struct cast *cast, const struct cue *cue)
+static bool is_fulfilled(struct backend *backend, const struct cue *cue)
 {
     if (cue->verb == CUE_EXPECT) {
-        return board_shows(&cast->board, cue);
+        return board_shows(&backend->board, cue);
     }
     if (cue->verb == CUE_EXPECT_MESSAGE) {
-        return board_find_message(&cast->board, cue) != NULL;
+        return board_find_message(&backend->board, cue) != NULL;
     }
     if (cue->verb == CUE_EXPECT_ANSWERED) {
-        return !cast->is_client_waiting;
+        return !backend->is_client_waiting;
     }
-    bool is_violated = cast->is_violated;
+    bool is_violated = backend->is_violated;
     if (cue->text[0] != '\0') {
-        is_violated = text_is_one_of(text_of(cue->text), buffer_string(&cast->violated));
+        is_violated = text_is_one_of(text_of(cue->text), buffer_string(&backend->violated));
     }
-    return cast_is_settled(cast) && is_violated == (cue->verb == CUE_EXPECT_VIOLATED);
+    return backend_is_settled(backend) && is_violated == (cue->verb == CUE_EXPECT_VIOLATED);
 }
 
 /* Waits until an `expect` line is fulfilled. It also repeats the preceding `let all`, because on a slow
@@ -113,8 +113,8 @@ static bool expect(struct player *player, const struct cue *cue)
     if (player->has_chosen && depends_on_order) {
         return true;
     }
-    while (!is_fulfilled(&player->cast, cue)) {
-        if (!cast_wait_more(&player->cast)) {
+    while (!is_fulfilled(&player->backend, cue)) {
+        if (!backend_wait_more(&player->backend)) {
             return false;
         }
         if (player->draining != NULL && !move_all(player, player->draining)) {
@@ -126,16 +126,16 @@ static bool expect(struct player *player, const struct cue *cue)
 
 static bool act_on_processes(struct player *player, const struct cue *cue)
 {
-    struct cast *cast = &player->cast;
+    struct backend *backend = &player->backend;
 
     if (cue->verb == CUE_REQUEST) {
         *memory_add(player->requests, player->request_count, player->request_capacity) = *cue;
     } else if (cue->verb == CUE_CUT) {
-        board_set_partition(&cast->board, cue->text);
+        board_set_partition(&backend->board, cue->text);
     } else if (cue->verb == CUE_HOLD && cue->text[0] == '\0') {
         question_close(&player->question);
     }
-    return cast->kind->act(cast, cue);
+    return backend->kind->act(backend, cue);
 }
 
 static bool act(struct player *player, const struct cue *cue)
@@ -166,9 +166,9 @@ static bool act(struct player *player, const struct cue *cue)
 
 static bool perform(struct player *player, const struct cue *cue)
 {
-    struct cast *cast = &player->cast;
+    struct backend *backend = &player->backend;
 
-    cast_begin(cast);
+    backend_begin(backend);
     if (!cue_is_expectation(cue)) {
         bool is_in_script = cue->line > 0;
         bool moves_all = cue_moves_message(cue) && cue->all;
@@ -177,9 +177,9 @@ static bool perform(struct player *player, const struct cue *cue)
     if (act(player, cue)) {
         return true;
     }
-    if (cast->notice.code == ERROR_NONE) {
-        error_set(&cast->notice, ERROR_PROCESS, "%.120s:%u: \"%.128s\" did not happen within %d s",
-                  cast->scene->path, cue->line, cue->phrase.english, cast->patience_s);
+    if (backend->notice.code == ERROR_NONE) {
+        error_set(&backend->notice, ERROR_PROCESS, "%.120s:%u: \"%.128s\" did not happen within %d s",
+                  backend->scene->path, cue->line, cue->phrase.english, backend->patience_s);
     }
     return false;
 }
@@ -189,8 +189,8 @@ static bool perform(struct player *player, const struct cue *cue)
 /* Clears what the previous action has left on the page: its marks, its error and an answered question. */
 static void begin_action(struct player *player)
 {
-    player->cast.board.moment++;
-    player->cast.notice.code = ERROR_NONE;
+    player->backend.board.moment++;
+    player->backend.notice.code = ERROR_NONE;
     if (player->question.state == QUESTION_ANSWERED) {
         player->question.state = QUESTION_NONE;
     }
@@ -198,9 +198,9 @@ static void begin_action(struct player *player)
 
 static bool play_step(struct player *player)
 {
-    struct cast *cast = &player->cast;
-    const struct cue *cue = player->step != NULL ? player->step + 1 : cast->scene->cues;
-    const struct cue *end = cast->scene->cues + cast->scene->count;
+    struct backend *backend = &player->backend;
+    const struct cue *cue = player->step != NULL ? player->step + 1 : backend->scene->cues;
+    const struct cue *end = backend->scene->cues + backend->scene->count;
     bool goes_on = true;
 
     begin_action(player);
@@ -211,21 +211,21 @@ static bool play_step(struct player *player)
     player->step = cue++;
     player->step_number++;
     player->choice = NULL;
-    if (cast->scene->steps > 1) {
-        cast->kind->mark_step(cast, STRING_OF("%u", player->step_number));
+    if (backend->scene->steps > 1) {
+        backend->kind->mark_step(backend, STRING_OF("%u", player->step_number));
     }
     for (; goes_on && cue < end && cue->verb != CUE_STEP; cue++) {
-        goes_on = perform(player, cue) && cast->host->interrupts == 0;
+        goes_on = perform(player, cue) && backend->host->interrupts == 0;
     }
-    player->has_left_script = !goes_on && cast->host->interrupts == 0;
-    cast_begin(cast);
-    return cast_settle(cast) && goes_on;
+    player->has_left_script = !goes_on && backend->host->interrupts == 0;
+    backend_begin(backend);
+    return backend_settle(backend) && goes_on;
 }
 
 /* True if the cue releases one of the messages among which the script lets the class choose. */
 static bool is_choice(const struct player *player, const struct cue *cue)
 {
-    const struct board *board = &player->cast.board;
+    const struct board *board = &player->backend.board;
 
     if (player->choice == NULL || cue->verb != CUE_LET || cue->all) {
         return false;
@@ -237,7 +237,7 @@ static bool is_choice(const struct player *player, const struct cue *cue)
 /* True if the cue changes nothing, such as a second press of a message's key. */
 static bool is_harmless(const struct player *player, const struct cue *cue)
 {
-    return cue->verb == CUE_ASK || (cue->id != 0 && board_find_message(&player->cast.board, cue) == NULL);
+    return cue->verb == CUE_ASK || (cue->id != 0 && board_find_message(&player->backend.board, cue) == NULL);
 }
 
 bool player_improvise(struct player *player, const struct cue *cue)
@@ -247,23 +247,23 @@ bool player_improvise(struct player *player, const struct cue *cue)
     }
     if (is_choice(player, cue)) {
         player->has_chosen = true;
-    } else if (!is_harmless(player, cue) && !player->cast.scene->is_free_play) {
+    } else if (!is_harmless(player, cue) && !player->backend.scene->is_free_play) {
         player->has_left_script = true;
     }
     begin_action(player);
-    player->cast.board.changes++;
+    player->backend.board.changes++;
     return perform(player, cue);
 }
 
 enum next_move player_next_move(const struct player *player)
 {
     const struct question *question = &player->question;
-    bool is_unfinished = player->step_number < player->cast.scene->steps;
+    bool is_unfinished = player->step_number < player->backend.scene->steps;
     bool has_step = is_unfinished && !player->has_left_script;
     bool is_in_words = question_is_in_words(question);
 
     if (player->step == NULL) {
-        return player->cast.notice.code == ERROR_NONE ? NEXT_STEP : NEXT_SCENE;
+        return player->backend.notice.code == ERROR_NONE ? NEXT_STEP : NEXT_SCENE;
     }
     /* Without votes, the next step or the answer closes the question. */
     bool needs_closing = question->vote_count > 0 || (!is_in_words && !has_step);
@@ -279,7 +279,7 @@ enum next_move player_next_move(const struct player *player)
     if (question->state == QUESTION_ANSWERED) {
         return NEXT_VERDICT;
     }
-    if (board_find_message(&player->cast.board, &oldest_message) != NULL) {
+    if (board_find_message(&player->backend.board, &oldest_message) != NULL) {
         return NEXT_MESSAGE;
     }
     return is_unfinished ? NEXT_RESTART : NEXT_SCENE;
@@ -308,21 +308,21 @@ bool player_next(struct player *player)
 
 bool player_open(struct player *player)
 {
-    player->cast.on_turn = on_turn;
-    return cast_open(&player->cast);
+    player->backend.on_turn = on_turn;
+    return backend_open(&player->backend);
 }
 
 cJSON *player_describe(struct player *player)
 {
     static const char *const moves[] = {"votes", "answer", "verdict", "step", "message", "restart", "scene"};
-    const struct scene *scene = player->cast.scene;
+    const struct scene *scene = player->backend.scene;
     cJSON *state = cJSON_CreateObject();
 
     cJSON_AddStringToObject(state, "part", scene_subject(scene));
     document_add(state, "title", phrase_describe(&scene->title));
     document_add_int(state, "step", player->step_number);
     document_add_int(state, "steps", scene->steps);
-    document_add_int(state, "moment", player->cast.board.moment);
+    document_add_int(state, "moment", player->backend.board.moment);
     cJSON_AddStringToObject(state, "next", moves[player_next_move(player)]);
     if (player->step == NULL) {
         cJSON_AddArrayToObject(state, "cards");
@@ -331,7 +331,7 @@ cJSON *player_describe(struct player *player)
     }
     document_add(state, "sentence", phrase_describe(&player->step->phrase));
     cJSON_AddBoolToObject(state, "offScript", player->has_left_script);
-    cast_describe(&player->cast, state);
+    backend_describe(&player->backend, state);
     if (player->question.state != QUESTION_NONE) {
         document_add(state, "question", question_describe(&player->question));
     }
@@ -340,6 +340,6 @@ cJSON *player_describe(struct player *player)
 
 void player_close(struct player *player)
 {
-    cast_close(&player->cast);
+    backend_close(&player->backend);
     free(player->requests);
 }

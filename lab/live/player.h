@@ -1,10 +1,10 @@
-/* Plays the script of one scene with its cast, and the actions that the teacher improvises.
+/* Plays the script of one scene with its backend, and the actions that the teacher improvises.
  *
- * Its functions block, as those of the cast do. player_next_move and player_describe do not. */
+ * Its functions block, as those of the backend do. player_next_move and player_describe do not. */
 #ifndef ORDEM_PLAYER_H
 #define ORDEM_PLAYER_H
 
-#include "lab/live/cast.h"
+#include "lab/live/backend.h"
 #include "lab/live/question.h"
 
 /* The effect of the teacher's next key press. */
@@ -18,9 +18,9 @@ enum next_move {
     NEXT_SCENE
 };
 
-/* The caller sets the first four fields of `cast` and the next two fields, and zeroes the others. */
+/* The caller sets the first four fields of `backend` and the next two fields, and zeroes the others. */
 struct player {
-    struct cast cast;
+    struct backend backend;
     bool is_watched;                  /* an audience needs a pause after each message */
     void (*on_turn)(struct player *); /* called when the state may have changed; may be NULL */
 
@@ -39,7 +39,7 @@ struct player {
 };
 
 /* Starts the processes. The caller calls player_close in any case. This function and the next two return
- * false on failure, with the reason in `cast.notice`, and on an interrupt. */
+ * false on failure, with the reason in `backend.notice`, and on an interrupt. */
 bool player_open(struct player *player);
 
 /* The teacher's "next" advances the question, or plays a step, or releases the oldest message. The caller

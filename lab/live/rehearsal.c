@@ -35,15 +35,15 @@ static void print_card(const struct board *board, int card)
 
 static void print_step(const struct player *player)
 {
-    const cJSON *verdict = logged_member(player->cast.verdict, words_are_portuguese() ? "pt" : "en");
+    const cJSON *verdict = logged_member(player->backend.verdict, words_are_portuguese() ? "pt" : "en");
     const cJSON *violated = logged_member(verdict, "violated");
 
     printf("%2u. %s\n", player->step_number, phrase_choose(&player->step->phrase));
-    for (int card = 0; card < player->cast.scene->card_count; card++) {
-        print_card(&player->cast.board, card);
+    for (int card = 0; card < player->backend.scene->card_count; card++) {
+        print_card(&player->backend.board, card);
     }
     /* Explain the violation of an exercise here, because it leaves no logs that the user could read. */
-    bool explains = player->cast.is_violated && scene_is_exercise(player->cast.scene);
+    bool explains = player->backend.is_violated && scene_is_exercise(player->backend.scene);
     if (explains) {
         printf("    ✗ %s\n", logged_string(verdict, "sentence"));
     }
@@ -59,12 +59,12 @@ static void print_step(const struct player *player)
 }
 
 /* Waits, but keeps the loop running, so that the clients retry as they do while a class votes. */
-static void pause_scene(struct cast *cast, unsigned seconds)
+static void pause_scene(struct backend *backend, unsigned seconds)
 {
-    uint64_t end_ms = cast->host->time_ms + 1000 * (uint64_t)seconds;
+    uint64_t end_ms = backend->host->time_ms + 1000 * (uint64_t)seconds;
 
-    while (cast->host->interrupts == 0 && cast->host->time_ms < end_ms) {
-        cast_turn(cast);
+    while (backend->host->interrupts == 0 && backend->host->time_ms < end_ms) {
+        backend_turn(backend);
     }
 }
 
@@ -78,10 +78,10 @@ static bool play_to_end(struct session *session)
         enum next_move move = player_next_move(player);
         goes_on = player_next(player);
         if (move == NEXT_VOTES) { /* the board may have the answer already */
-            cast_turn(&player->cast);
+            backend_turn(&player->backend);
         }
         if (move == NEXT_STEP && goes_on) {
-            pause_scene(&player->cast, session->arguments.pause_s);
+            pause_scene(&player->backend, session->arguments.pause_s);
         }
         if (move == NEXT_STEP) {
             print_step(player);
@@ -106,7 +106,7 @@ static enum session_end rehearse(struct session *session, size_t index)
     if (session->host.interrupts > 0) {
         status = SESSION_INTERRUPTED;
     } else if (status != SESSION_DONE) {
-        session_print_error(&session->player.cast.notice);
+        session_print_error(&session->player.backend.notice);
     } else if (session->arguments.save != NULL && !session_save_page(session)) {
         status = SESSION_CANNOT_PLAY;
     }

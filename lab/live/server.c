@@ -71,19 +71,19 @@ static bool replace(struct buffer *buffer, const struct buffer *content)
 void live_server_publish(struct live_server *server)
 {
     struct session *session = server->session;
-    const struct cast *cast = &session->player.cast;
+    const struct backend *backend = &session->player.backend;
     cJSON *document = player_describe(&session->player);
     struct buffer state = {0};
 
     document_add_unsigned(document, "scene", session->index);
     document_add_int(document, "frame", session->recording.count);
     cJSON_AddBoolToObject(document, "busy", server->is_busy || server->queued > 0);
-    if (cast->notice.code != ERROR_NONE) {
-        cJSON_AddStringToObject(document, "notice", cast->notice.words);
+    if (backend->notice.code != ERROR_NONE) {
+        cJSON_AddStringToObject(document, "notice", backend->notice.words);
     }
     document_write(&state, document);
     bool has_new_state = replace(&server->published.state, &state);
-    bool has_new_diagram = replace(&server->published.diagram, &cast->diagram);
+    bool has_new_diagram = replace(&server->published.diagram, &backend->diagram);
     buffer_free(&state);
 
     if (has_new_state || has_new_diagram) {
@@ -204,7 +204,7 @@ static void post_do(struct live_server *server, struct http_exchange *exchange,
         return;
     }
     bool is_next = text_is(line, "next");
-    if (!is_next && scene_parse_action(session->player.cast.scene, line, &cue, &error) != 0) {
+    if (!is_next && scene_parse_action(session->player.backend.scene, line, &cue, &error) != 0) {
         http_fail(exchange, HTTP_BAD_REQUEST, error.words);
     } else if (needs_scene_file(&cue)) {
         http_fail(exchange, HTTP_BAD_REQUEST, _("this action works only in a scene file"));

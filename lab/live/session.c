@@ -52,14 +52,14 @@ bool session_start_scene(struct session *session, size_t index, void (*on_turn)(
     }
     session->index = index;
     session->player = (struct player){
-        .cast = {.scene = &session->scenes.items[index],
-                 .host = &session->host,
-                 .options = session->options,
-                 .patience_s = patience_s},
+        .backend = {.scene = &session->scenes.items[index],
+                    .host = &session->host,
+                    .options = session->options,
+                    .patience_s = patience_s},
         .is_watched = !arguments->plays,
         .on_turn = on_turn,
     };
-    choose_folder(session, &session->player.cast.options);
+    choose_folder(session, &session->player.backend.options);
     session->started++;
     return player_open(&session->player);
 }
@@ -69,7 +69,7 @@ void session_record(struct session *session)
     struct buffer state = {0};
 
     document_write(&state, player_describe(&session->player));
-    recording_add(&session->recording, buffer_text(&state), buffer_text(&session->player.cast.diagram));
+    recording_add(&session->recording, buffer_text(&state), buffer_text(&session->player.backend.diagram));
     buffer_free(&state);
 }
 
@@ -91,7 +91,7 @@ bool session_save_page(struct session *session)
 {
     const char *folder =
         session->arguments.save != NULL ? session->arguments.save : session->options.directory;
-    struct text name = name_of(session->player.cast.scene);
+    struct text name = name_of(session->player.backend.scene);
     char path[PATH_MAX];
     struct buffer page = {0};
     struct error error = {0};

@@ -348,7 +348,7 @@ static void on_status(struct http_call *call, const struct http_response *respon
     fetch_status(link);
 }
 
-/* ---- for the cast ---- */
+/* ---- for the backend ---- */
 
 void users_turn(struct users *users, uint64_t quiet_ms)
 {

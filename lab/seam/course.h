@@ -16,7 +16,7 @@
 /* For the program that this script links: the folder that has exercises/. */
 #define TRY_TOP_VARIABLE "TRY_TOP"
 
-struct cast_kind;
+struct backend_kind;
 
 /* True if this `lab try` or `lab run` is about an exercise. argv[0] is the command's name. */
 bool course_takes(int argc, char **argv);
@@ -37,7 +37,7 @@ bool course_is_available(void);
  * by that lab, with the same command. Errors: ERROR_CONFIG, ERROR_PROCESS. */
 int course_provide(char **argv, struct error *error);
 
-/* The cast that plays the scenes of exercises (lab/live/cast.h). Call course_provide first. */
-const struct cast_kind *course_cast(void);
+/* The backend that plays the scenes of exercises (lab/live/backend.h). Call course_provide first. */
+const struct backend_kind *course_backend(void);
 
 #endif

@@ -136,7 +136,7 @@ void course_print_help(const char *command)
     }
 }
 
-const struct cast_kind *course_cast(void)
+const struct backend_kind *course_backend(void)
 {
     return NULL;
 }

@@ -1,12 +1,12 @@
-/* The cast of a part: its real processes. steering.h holds and releases their messages, and the board
+/* The backend of a part: its real processes. steering.h holds and releases their messages, and the board
  * follows their logs. */
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
 #include "common/system/file.h"
+#include "lab/live/backend.h"
 #include "lab/live/board_logs.h"
-#include "lab/live/cast.h"
 #include "lab/live/steering.h"
 #include "lab/live/users.h"
 #include "lab/plan/program_notice.h"
@@ -26,7 +26,7 @@
 #define LAB_LOG_MAX (16 * 1024 * 1024)
 
 struct part_processes {
-    struct cast *cast;
+    struct backend *backend;
     struct group group;
     struct steering steering;
     struct users *users; /* NULL until the group has started */
@@ -35,14 +35,14 @@ struct part_processes {
     size_t lab_log_read;  /* the bytes of lab.jsonl that `traffic` has */
 };
 
-static struct group *group_of(const struct cast *cast)
+static struct group *group_of(const struct backend *backend)
 {
-    return &((struct part_processes *)cast->processes)->group;
+    return &((struct part_processes *)backend->processes)->group;
 }
 
-static struct member *member_of(const struct cast *cast, int card)
+static struct member *member_of(const struct backend *backend, int card)
 {
-    return group_find(group_of(cast), cast->scene->cards[card].name);
+    return group_find(group_of(backend), backend->scene->cards[card].name);
 }
 
 /* ---- watching ---- */
@@ -51,7 +51,7 @@ static void on_log_line(struct group *group, struct text line)
 {
     struct part_processes *part = container_of(group, struct part_processes, group);
 
-    board_read_log_line(&part->cast->board, line);
+    board_read_log_line(&part->backend->board, line);
     traffic_add_line(&part->traffic, line);
 }
 
@@ -70,50 +70,50 @@ static enum card_state state_of(const struct member *member)
     return member->ready ? CARD_UP : CARD_STARTING;
 }
 
-static bool look(struct cast *cast)
+static bool look(struct backend *backend)
 {
-    struct part_processes *part = cast->processes;
-    uint64_t quiet_ms = cast->host->time_ms - cast->changed_ms;
+    struct part_processes *part = backend->processes;
+    uint64_t quiet_ms = backend->host->time_ms - backend->changed_ms;
 
     if (part->users == NULL) {
         return true;
     }
     group_read_logs(&part->group);
-    for (int card = 0; card < cast->scene->card_count; card++) {
-        const struct member *member = member_of(cast, card);
-        board_set_state(&cast->board, card, state_of(member), !member->exited && member->leads_in > 0);
+    for (int card = 0; card < backend->scene->card_count; card++) {
+        const struct member *member = member_of(backend, card);
+        board_set_state(&backend->board, card, state_of(member), !member->exited && member->leads_in > 0);
         if (member->exited) {
-            board_lose_process(&cast->board, card);
+            board_lose_process(&backend->board, card);
         }
     }
-    if (cast->seen != cast->board.changes) {
-        board_update_queue(&cast->board);
+    if (backend->seen != backend->board.changes) {
+        board_update_queue(&backend->board);
     }
     users_turn(part->users, quiet_ms);
-    cast->is_client_waiting = users_are_waiting(part->users);
+    backend->is_client_waiting = users_are_waiting(part->users);
     return quiet_ms >= BUSY_MS || (quiet_ms >= QUIET_MS && !group_is_held_up(&part->group));
 }
 
-static bool wait_until_ready(struct cast *cast, const struct member *member)
+static bool wait_until_ready(struct backend *backend, const struct member *member)
 {
-    cast->deadline_ms = cast->host->time_ms + GROUP_READY_MS;
-    while (!member->ready && !member->exited && cast_wait_more(cast)) {
+    backend->deadline_ms = backend->host->time_ms + GROUP_READY_MS;
+    while (!member->ready && !member->exited && backend_wait_more(backend)) {
     }
     if (!member->ready) {
-        error_set(&cast->notice, ERROR_PROCESS, "%s did not start: see %.200s", member->name,
+        error_set(&backend->notice, ERROR_PROCESS, "%s did not start: see %.200s", member->name,
                   member->screen_path);
     }
     return member->ready;
 }
 
 /* Kills, restarts, cuts or heals. The group logs that in lab.jsonl, from which the diagram takes it. */
-static bool act_on_group(struct cast *cast, enum schedule_action action, const char *target)
+static bool act_on_group(struct backend *backend, enum schedule_action action, const char *target)
 {
-    struct part_processes *part = cast->processes;
+    struct part_processes *part = backend->processes;
     struct buffer log = {0};
-    int code = group_act(&part->group, action, target, &cast->notice);
+    int code = group_act(&part->group, action, target, &backend->notice);
 
-    file_read(PATH_OF("%s/lab.jsonl", cast->options.directory), LAB_LOG_MAX, &log);
+    file_read(PATH_OF("%s/lab.jsonl", backend->options.directory), LAB_LOG_MAX, &log);
     if (log.length > part->lab_log_read) {
         traffic_add_line(&part->traffic,
                          (struct text){log.bytes + part->lab_log_read, log.length - part->lab_log_read});
@@ -125,114 +125,115 @@ static bool act_on_group(struct cast *cast, enum schedule_action action, const c
 
 /* ---- the network ---- */
 
-static struct steering *steering_of(const struct cast *cast)
+static struct steering *steering_of(const struct backend *backend)
 {
-    return &((struct part_processes *)cast->processes)->steering;
+    return &((struct part_processes *)backend->processes)->steering;
 }
 
 static bool wait_more(struct steering *steering)
 {
-    return cast_wait_more(container_of(steering, struct part_processes, steering)->cast);
+    return backend_wait_more(container_of(steering, struct part_processes, steering)->backend);
 }
 
 static bool settle(struct steering *steering)
 {
-    return cast_settle(container_of(steering, struct part_processes, steering)->cast);
+    return backend_settle(container_of(steering, struct part_processes, steering)->backend);
 }
 
-static bool move(struct cast *cast, const struct board_item *message, enum cue_verb verb)
+static bool move(struct backend *backend, const struct board_item *message, enum cue_verb verb)
 {
-    return steering_move(steering_of(cast), message, verb);
+    return steering_move(steering_of(backend), message, verb);
 }
 
-static bool hold(struct cast *cast, const char *kinds)
+static bool hold(struct backend *backend, const char *kinds)
 {
-    struct part_processes *part = cast->processes;
+    struct part_processes *part = backend->processes;
 
     part->has_always_held &= strcmp(kinds, "all") == 0;
-    text_copy(cast->hold, sizeof cast->hold, text_of(kinds));
+    text_copy(backend->hold, sizeof backend->hold, text_of(kinds));
     return steering_hold(&part->steering, kinds);
 }
 
 /* Cuts the comma-separated processes off from the others. An empty list heals the network. */
-static bool cut(struct cast *cast, const char *names)
+static bool cut(struct backend *backend, const char *names)
 {
     enum schedule_action action = names[0] != '\0' ? SCHEDULE_PARTITION : SCHEDULE_HEAL;
 
-    if (!act_on_group(cast, action, names)) {
+    if (!act_on_group(backend, action, names)) {
         return false;
     }
-    return steering_wait_for_settings(steering_of(cast));
+    return steering_wait_for_settings(steering_of(backend));
 }
 
 /* ---- processes ---- */
 
-static bool kill_process(struct cast *cast, const struct member *member)
+static bool kill_process(struct backend *backend, const struct member *member)
 {
-    if (!member->exited && act_on_group(cast, SCHEDULE_KILL, member->name)) {
-        while (!member->exited && cast_wait_more(cast)) {
+    if (!member->exited && act_on_group(backend, SCHEDULE_KILL, member->name)) {
+        while (!member->exited && backend_wait_more(backend)) {
         }
     }
     return member->exited;
 }
 
-static bool start_process(struct cast *cast, int card)
+static bool start_process(struct backend *backend, int card)
 {
-    struct group *group = group_of(cast);
-    const struct member *member = member_of(cast, card);
+    struct group *group = group_of(backend);
+    const struct member *member = member_of(backend, card);
 
     if (!member->exited) {
         return true;
     }
-    if (!steering_withdraw_order(steering_of(cast)) || !act_on_group(cast, SCHEDULE_RESTART, member->name) ||
-        !wait_until_ready(cast, member)) {
+    if (!steering_withdraw_order(steering_of(backend)) ||
+        !act_on_group(backend, SCHEDULE_RESTART, member->name) || !wait_until_ready(backend, member)) {
         return false;
     }
     /* A hold stops the learner's clock. So fire its time-out, which makes it fetch the instances that it has
      * missed. */
     if (member->kind == MEMBER_LEARNER && group->hold[0] != '\0') {
-        return steering_time_out(steering_of(cast), card);
+        return steering_time_out(steering_of(backend), card);
     }
     return true;
 }
 
 /* Waits for the answer, unless a hold, a cut or a killed process may keep the client waiting. */
-static bool request(struct cast *cast, const struct cue *cue)
+static bool request(struct backend *backend, const struct cue *cue)
 {
-    struct part_processes *part = cast->processes;
+    struct part_processes *part = backend->processes;
     const struct group *group = &part->group;
-    bool is_answered_by_broker = cast->scene->plan->has_broker && strcmp(cue->kind, "SET") == 0;
+    bool is_answered_by_broker = backend->scene->plan->has_broker && strcmp(cue->kind, "SET") == 0;
     bool may_be_held = group->hold[0] != '\0' && !is_answered_by_broker;
     bool will_be_answered = group->running == group->count && group->partition[0] == '\0' && !may_be_held;
 
     users_request(part->users, cue);
-    while (will_be_answered && users_are_waiting(part->users) && cast_wait_more(cast)) {
+    while (will_be_answered && users_are_waiting(part->users) && backend_wait_more(backend)) {
     }
-    return cast_settle(cast);
+    return backend_settle(backend);
 }
 
-static bool act(struct cast *cast, const struct cue *cue)
+static bool act(struct backend *backend, const struct cue *cue)
 {
     switch (cue->verb) {
     case CUE_HOLD:
-        return hold(cast, cue->text);
+        return hold(backend, cue->text);
     case CUE_CUT:
-        return cut(cast, cue->text);
+        return cut(backend, cue->text);
     case CUE_REQUEST:
-        return request(cast, cue);
+        return request(backend, cue);
     case CUE_KILL:
-        return cast_settle(cast) && kill_process(cast, member_of(cast, cue->card));
+        return backend_settle(backend) && kill_process(backend, member_of(backend, cue->card));
     case CUE_START:
-        return start_process(cast, cue->card);
+        return start_process(backend, cue->card);
     default:
         assert(cue->verb == CUE_TIME);
-        return cast_settle(cast) && steering_time_out(steering_of(cast), cue->card) && cast_settle(cast);
+        return backend_settle(backend) && steering_time_out(steering_of(backend), cue->card) &&
+               backend_settle(backend);
     }
 }
 
 /* ---- the verdict and the diagram ---- */
 
-static void add_verdict(struct cast_verdict *out, enum guarantee guarantee, const struct verdict *verdict)
+static void add_verdict(struct backend_verdict *out, enum guarantee guarantee, const struct verdict *verdict)
 {
     if (verdict->outcome == OUTCOME_UNKNOWN || verdict->not_applicable) {
         return;
@@ -249,43 +250,43 @@ static void add_verdict(struct cast_verdict *out, enum guarantee guarantee, cons
     }
 }
 
-static void judge_logs(struct cast *cast, struct cast_verdict *out)
+static void judge_logs(struct backend *backend, struct backend_verdict *out)
 {
-    const struct part_processes *part = cast->processes;
+    const struct part_processes *part = backend->processes;
     struct report report = {.history.running = true};
     struct error error;
 
-    if (run_add_logs(&cast->options, &report.sources, &error) == 0) {
+    if (run_add_logs(&backend->options, &report.sources, &error) == 0) {
         report_judge(&report, &error); /* after an error, there are no verdicts */
     }
     for (enum guarantee i = report.judgement.first; i < report.judgement.end; i++) {
         add_verdict(out, i, &report.judgement.verdicts[i]);
     }
-    struct board_violation violation = board_find_violation(&cast->board, part->has_always_held);
+    struct board_violation violation = board_find_violation(&backend->board, part->has_always_held);
     if (out->names.length == 0 && violation.breach != BREACH_NONE) {
-        const char *title = board_explain_violation(&cast->board, &violation, &out->sentence);
+        const char *title = board_explain_violation(&backend->board, &violation, &out->sentence);
         cJSON_AddItemToArray(out->violated, cJSON_CreateString(title));
     }
     report_free(&report);
 }
 
-static void draw(struct cast *cast, struct diagram *diagram)
+static void draw(struct backend *backend, struct diagram *diagram)
 {
-    struct part_processes *part = cast->processes;
+    struct part_processes *part = backend->processes;
 
     traffic_draw(&part->traffic, diagram);
 }
 
-static void mark_step(struct cast *cast, const char *number)
+static void mark_step(struct backend *backend, const char *number)
 {
-    struct part_processes *part = cast->processes;
+    struct part_processes *part = backend->processes;
 
     traffic_add_margin(&part->traffic, clock_wall_us(), number);
 }
 
-static void describe(struct cast *cast, cJSON *state)
+static void describe(struct backend *backend, cJSON *state)
 {
-    const struct part_processes *part = cast->processes;
+    const struct part_processes *part = backend->processes;
 
     users_describe(part->users, cJSON_AddArrayToObject(state, "requests"));
 }
@@ -293,64 +294,64 @@ static void describe(struct cast *cast, cJSON *state)
 /* ---- opening and closing ---- */
 
 /* Builds the part's program with the scene's rule (live.mk), and makes all members run it. */
-static int build_rule(struct cast *cast, struct error *error)
+static int build_rule(struct backend *backend, struct error *error)
 {
-    const struct scene *scene = cast->scene;
+    const struct scene *scene = backend->scene;
     char path[PATH_MAX];
     char rule[PATH_MAX];
     char folder[PATH_MAX];
     struct stat status;
 
     if (realpath(scene_locate(scene, scene->rule, path), rule) == NULL ||
-        realpath(cast->options.directory, folder) == NULL) {
+        realpath(backend->options.directory, folder) == NULL) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
     }
-    cast->options.program_count = 0; /* the scene's rule replaces a --program */
+    backend->options.program_count = 0; /* the scene's rule replaces a --program */
     setenv("LIVE_PART", scene->plan->name, 1);
     setenv("LIVE_RULE", rule, 1);
     setenv("LIVE_REPLACES", scene->replaces, 1);
-    setenv("LIVE_PROGRAM", path_format(group_of(cast)->program, "%s/program", folder), 1);
+    setenv("LIVE_PROGRAM", path_format(group_of(backend)->program, "%s/program", folder), 1);
     bool is_folder = stat(rule, &status) == 0 && S_ISDIR(status.st_mode);
     return group_make(is_folder ? "live-rules" : "live-rule", error);
 }
 
 /* Builds the scene's rule in Python or Java, which replaces a --program. */
-static int build_rule_file(struct cast *cast, struct error *error)
+static int build_rule_file(struct backend *backend, struct error *error)
 {
     static char command[PATH_MAX]; /* the options point to it */
-    const struct scene *scene = cast->scene;
+    const struct scene *scene = backend->scene;
     char path[PATH_MAX];
 
     if (scene->cards[0].kind != MEMBER_NODE) {
         return error_set(error, ERROR_CONFIG, "Python and Java can only replace the order.c of parts 1 to 4");
     }
-    cast->options.programs[0] = command;
-    cast->options.program_count = 1;
+    backend->options.programs[0] = command;
+    backend->options.program_count = 1;
     return rule_file_build(scene_locate(scene, scene->rule, path), scene->plan->name,
-                           PATH_OF("%s/rule.built", cast->options.directory), command, error);
+                           PATH_OF("%s/rule.built", backend->options.directory), command, error);
 }
 
-static int start_group(struct cast *cast, struct error *error)
+static int start_group(struct backend *backend, struct error *error)
 {
-    const struct scene *scene = cast->scene;
-    struct group *group = group_of(cast);
+    const struct scene *scene = backend->scene;
+    struct group *group = group_of(backend);
     enum rule_language language = rule_source_language(scene->rule);
     bool is_separate = language == RULE_IN_PYTHON || language == RULE_IN_JAVA;
 
-    if (is_separate && build_rule_file(cast, error) != 0) {
+    if (is_separate && build_rule_file(backend, error) != 0) {
         return error->code;
     }
-    if (cast->options.program_count > 0 && scene->cards[0].kind != MEMBER_NODE) {
+    if (backend->options.program_count > 0 && scene->cards[0].kind != MEMBER_NODE) {
         return error_set(error, ERROR_CONFIG, "--program is for parte1 to parte4, whose rule is one file");
     }
-    int code = group_open(group, cast->host, &cast->options, error);
+    int code = group_open(group, backend->host, &backend->options, error);
     if (code != 0) {
         return code;
     }
     if (scene->rule[0] == '\0') {
         program_notice_print(
-            &(struct program_use){group->plan, .names_rule = cast->options.program_count > 0});
-    } else if (!is_separate && build_rule(cast, error) != 0) {
+            &(struct program_use){group->plan, .names_rule = backend->options.program_count > 0});
+    } else if (!is_separate && build_rule(backend, error) != 0) {
         return error->code;
     }
     /* Lengthen the time-out: during a hold, Paxos does not repeat a call that has timed out. */
@@ -364,42 +365,42 @@ static int start_group(struct cast *cast, struct error *error)
     return group_start(group, error);
 }
 
-static bool open_part(struct cast *cast)
+static bool open_part(struct backend *backend)
 {
-    const struct scene *scene = cast->scene;
+    const struct scene *scene = backend->scene;
     struct part_processes *part = memory_new_zeroed(1, sizeof *part);
     struct group *group = &part->group;
 
-    part->cast = cast;
-    part->steering = (struct steering){group, &cast->board, &cast->notice, wait_more, settle};
-    cast->processes = part;
-    cast->options.part = scene->plan->name;
-    memcpy(cast->options.members, scene->members, sizeof scene->members);
+    part->backend = backend;
+    part->steering = (struct steering){group, &backend->board, &backend->notice, wait_more, settle};
+    backend->processes = part;
+    backend->options.part = scene->plan->name;
+    memcpy(backend->options.members, scene->members, sizeof scene->members);
     /* Paxos holds from the start, so that the scene decides which proposer leads. */
     if (scene_is_paxos(scene) && scene->count > 1 && scene->cues[1].verb == CUE_HOLD) {
         text_copy(group->hold, sizeof group->hold, text_of(scene->cues[1].text));
     }
     part->has_always_held = strcmp(group->hold, "all") == 0;
-    if (start_group(cast, &cast->notice) != 0) {
+    if (start_group(backend, &backend->notice) != 0) {
         return false;
     }
-    part->users = users_open(group, &cast->board, &cast->notice);
+    part->users = users_open(group, &backend->board, &backend->notice);
     if (part->users == NULL) {
         return false;
     }
     for (size_t i = 0; i < group->count; i++) {
-        if (!wait_until_ready(cast, &group->members[i])) {
+        if (!wait_until_ready(backend, &group->members[i])) {
             return false;
         }
     }
-    while (group->hold[0] == '\0' && !group_is_ready(group) && cast_wait_more(cast)) {
+    while (group->hold[0] == '\0' && !group_is_ready(group) && backend_wait_more(backend)) {
     }
     return true;
 }
 
-static void close_part(struct cast *cast)
+static void close_part(struct backend *backend)
 {
-    struct part_processes *part = cast->processes;
+    struct part_processes *part = backend->processes;
 
     if (part->users != NULL) {
         users_close(part->users);
@@ -409,12 +410,12 @@ static void close_part(struct cast *cast)
     free(part);
 }
 
-const struct cast_kind part_cast = {.open = open_part,
-                                    .close = close_part,
-                                    .look = look,
-                                    .move = move,
-                                    .act = act,
-                                    .judge = judge_logs,
-                                    .draw = draw,
-                                    .mark_step = mark_step,
-                                    .describe = describe};
+const struct backend_kind part_backend = {.open = open_part,
+                                          .close = close_part,
+                                          .look = look,
+                                          .move = move,
+                                          .act = act,
+                                          .judge = judge_logs,
+                                          .draw = draw,
+                                          .mark_step = mark_step,
+                                          .describe = describe};

@@ -1,4 +1,4 @@
-#include "course/live/exercise_cast.h"
+#include "course/live/exercise_backend.h"
 
 #include "common/base/words.h"
 #include "common/memory.h"
@@ -29,9 +29,9 @@ struct exercise_nodes {
 };
 
 /* The details appear only once. */
-static void report_fatal_error(struct cast *cast, struct fatal_error *fatal_error)
+static void report_fatal_error(struct backend *backend, struct fatal_error *fatal_error)
 {
-    cast->notice = fatal_error->error;
+    backend->notice = fatal_error->error;
     if (fatal_error->details.length > 0) {
         fwrite(fatal_error->details.bytes, 1, fatal_error->details.length, stderr);
         buffer_clear(&fatal_error->details);
@@ -39,19 +39,19 @@ static void report_fatal_error(struct cast *cast, struct fatal_error *fatal_erro
 }
 
 /* Returns `is_done`. */
-static bool conclude(struct cast *cast, bool is_done)
+static bool conclude(struct backend *backend, bool is_done)
 {
-    struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = backend->processes;
 
     if (harness_has_fatal_error(&nodes->harness)) {
-        report_fatal_error(cast, &nodes->harness.fatal_error);
+        report_fatal_error(backend, &nodes->harness.fatal_error);
     }
     return is_done;
 }
 
-static void add_aside(struct cast *cast, struct aside aside, const char *text)
+static void add_aside(struct backend *backend, struct aside aside, const char *text)
 {
-    struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = backend->processes;
 
     aside.at = nodes->run.world.journal_count;
     APPEND(aside.text, text);
@@ -60,57 +60,57 @@ static void add_aside(struct cast *cast, struct aside aside, const char *text)
 
 /* ---- steps ---- */
 
-static bool move_message(struct cast *cast, const struct board_item *message, enum cue_verb verb)
+static bool move_message(struct backend *backend, const struct board_item *message, enum cue_verb verb)
 {
-    struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = backend->processes;
 
-    return conclude(cast, scene_run_move(&nodes->run, message, verb));
+    return conclude(backend, scene_run_move(&nodes->run, message, verb));
 }
 
-static bool act(struct cast *cast, const struct cue *cue)
+static bool act(struct backend *backend, const struct cue *cue)
 {
-    struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = backend->processes;
     bool is_done = scene_run_act(&nodes->run, cue);
 
     if (is_done && cue->verb == CUE_CUT) {
-        add_aside(cast, (struct aside){.type = ASIDE_CUT}, cue->text);
+        add_aside(backend, (struct aside){.type = ASIDE_CUT}, cue->text);
     }
-    return conclude(cast, is_done);
+    return conclude(backend, is_done);
 }
 
 /* Each action has updated the board already. */
-static bool look(struct cast *cast)
+static bool look(struct backend *backend)
 {
-    (void)cast;
+    (void)backend;
     return true;
 }
 
 /* ---- the verdict and the diagram ---- */
 
 /* True if a node is down, and no message is in transit that could help the others. */
-static bool is_stalled(const struct cast *cast)
+static bool is_stalled(const struct backend *backend)
 {
     bool has_down_node = false;
 
-    for (int card = 0; card < cast->scene->card_count; card++) {
-        if (board_find(&cast->board, card, PLACE_TRANSIT, NULL) != NULL) {
+    for (int card = 0; card < backend->scene->card_count; card++) {
+        if (board_find(&backend->board, card, PLACE_TRANSIT, NULL) != NULL) {
             return false;
         }
-        has_down_node = has_down_node || board_is_down(&cast->board, card);
+        has_down_node = has_down_node || board_is_down(&backend->board, card);
     }
     return has_down_node;
 }
 
-static void judge_world(struct cast *cast, struct cast_verdict *out)
+static void judge_world(struct backend *backend, struct backend_verdict *out)
 {
-    struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = backend->processes;
     struct world *world = &nodes->run.world;
     struct ruling ruling = {0};
 
-    unsigned unmet = is_stalled(cast) ? world_unmet_progress(world) : 0;
+    unsigned unmet = is_stalled(backend) ? world_unmet_progress(world) : 0;
     world_explain(world, &ruling);
     if (harness_has_fatal_error(&nodes->harness)) {
-        cast->notice = nodes->harness.fatal_error.error;
+        backend->notice = nodes->harness.fatal_error.error;
         return;
     }
     for (int i = 0; i < nodes->exercise.guarantee_count; i++) {
@@ -132,23 +132,23 @@ static void judge_world(struct cast *cast, struct cast_verdict *out)
     }
 }
 
-static void draw_aside(const struct cast *cast, const struct aside *aside, struct diagram *diagram)
+static void draw_aside(const struct backend *backend, const struct aside *aside, struct diagram *diagram)
 {
     if (aside->type == ASIDE_STEP) {
         diagram_set_margin(diagram, aside->text);
     } else if (aside->text[0] == '\0') {
         diagram_mark(diagram, NULL, DIAGRAM_HEAL, _("the partition ends"));
     }
-    for (int card = 0; aside->type == ASIDE_CUT && card < cast->scene->card_count; card++) {
+    for (int card = 0; aside->type == ASIDE_CUT && card < backend->scene->card_count; card++) {
         if (schedule_is_named(aside->text, node_name(card))) {
             diagram_mark(diagram, node_name(card), DIAGRAM_CUT, _("is cut off"));
         }
     }
 }
 
-static void draw(struct cast *cast, struct diagram *diagram)
+static void draw(struct backend *backend, struct diagram *diagram)
 {
-    struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = backend->processes;
     unsigned broken = world_judge(&nodes->run.world);
     int guarantee = broken != 0 ? __builtin_ctz(broken) : NO_ERROR; /* that of the verdict's sentence */
     bool *cited = citation_find(&nodes->run.world, guarantee, nodes->run.broken_at[guarantee]);
@@ -159,21 +159,21 @@ static void draw(struct cast *cast, struct diagram *diagram)
     for (size_t i = 0; i < nodes->aside_count; i++) {
         journal_draw(&nodes->run.world, drawn, nodes->asides[i].at, cited, &arrows, diagram);
         drawn = nodes->asides[i].at;
-        draw_aside(cast, &nodes->asides[i], diagram);
+        draw_aside(backend, &nodes->asides[i], diagram);
     }
     journal_draw(&nodes->run.world, drawn, nodes->run.world.journal_count, cited, &arrows, diagram);
     free(arrows.items);
     free(cited);
 }
 
-static void mark_step(struct cast *cast, const char *number)
+static void mark_step(struct backend *backend, const char *number)
 {
-    add_aside(cast, (struct aside){.type = ASIDE_STEP}, number);
+    add_aside(backend, (struct aside){.type = ASIDE_STEP}, number);
 }
 
-static void describe(struct cast *cast, cJSON *state)
+static void describe(struct backend *backend, cJSON *state)
 {
-    const struct exercise_nodes *nodes = cast->processes;
+    const struct exercise_nodes *nodes = backend->processes;
     const struct world *world = &nodes->run.world;
     cJSON *exercise = cJSON_AddObjectToObject(state, "exercise");
     cJSON *givens = cJSON_AddArrayToObject(exercise, "givens");
@@ -189,33 +189,33 @@ static void describe(struct cast *cast, cJSON *state)
 
 /* Returns the path of a program's file, or NULL after an error. A file that the scene contains is first
  * written among the logs. */
-static const char *provide_program(struct cast *cast, const struct scene_program *program)
+static const char *provide_program(struct backend *backend, const struct scene_program *program)
 {
     char path[PATH_MAX];
 
     if (!program->is_contained) {
-        return symbol_of_string(scene_locate(cast->scene, program->name, path))->string;
+        return symbol_of_string(scene_locate(backend->scene, program->name, path))->string;
     }
-    path_format(path, "%s/program/%s", cast->options.directory, program->name);
-    if (directory_make(FOLDER_OF(path), "--out", &cast->notice) != 0) {
+    path_format(path, "%s/program/%s", backend->options.directory, program->name);
+    if (directory_make(FOLDER_OF(path), "--out", &backend->notice) != 0) {
         return NULL;
     }
     int reason = file_replace(path, buffer_text(&program->text), 0666);
     if (reason != 0) {
-        error_set_errno(&cast->notice, ERROR_FILE, reason, "%.200s", path);
+        error_set_errno(&backend->notice, ERROR_FILE, reason, "%.200s", path);
         return NULL;
     }
     return symbol_of_string(path)->string;
 }
 
-static bool build_solution(struct cast *cast, struct exercise_nodes *nodes)
+static bool build_solution(struct backend *backend, struct exercise_nodes *nodes)
 {
-    const struct scene *scene = cast->scene;
+    const struct scene *scene = backend->scene;
     const char *files[SCENE_PROGRAMS_MAX + 1] = {0};
     struct fatal_error fatal_error = {0};
 
     for (size_t i = 0; i < scene->program_count; i++) {
-        files[i] = provide_program(cast, &scene->programs[i]);
+        files[i] = provide_program(backend, &scene->programs[i]);
         if (files[i] == NULL) {
             return false;
         }
@@ -223,15 +223,15 @@ static bool build_solution(struct cast *cast, struct exercise_nodes *nodes)
     const struct solution_options options = {nodes->exercise.home, files};
     bool is_built = solution_build(&nodes->solution, &options, &fatal_error);
     if (!is_built) {
-        report_fatal_error(cast, &fatal_error);
+        report_fatal_error(backend, &fatal_error);
     }
     fatal_error_free(&fatal_error);
     return is_built;
 }
 
-static bool open_exercise(struct cast *cast)
+static bool open_exercise(struct backend *backend)
 {
-    const struct scene *scene = cast->scene;
+    const struct scene *scene = backend->scene;
     struct exercise_nodes *nodes = memory_new_zeroed(1, sizeof *nodes);
     struct trace trace;
     char folder[PATH_MAX];
@@ -240,23 +240,23 @@ static bool open_exercise(struct cast *cast)
     const char *name = is_beside ? folder : scene->exercise;
     const char *algorithm = scene->algorithm[0] != '\0' ? scene->algorithm : NULL;
 
-    if (exercise_open(&nodes->exercise, name, &cast->notice) != 0 ||
-        algorithm_apply(&nodes->exercise, algorithm, &cast->notice) != 0 ||
-        scene_choose_trace(scene, &nodes->exercise, &trace, &cast->notice) != 0 ||
-        !build_solution(cast, nodes)) {
+    if (exercise_open(&nodes->exercise, name, &backend->notice) != 0 ||
+        algorithm_apply(&nodes->exercise, algorithm, &backend->notice) != 0 ||
+        scene_choose_trace(scene, &nodes->exercise, &trace, &backend->notice) != 0 ||
+        !build_solution(backend, nodes)) {
         solution_free(&nodes->solution);
         free(nodes);
         return false;
     }
-    cast->processes = nodes;
+    backend->processes = nodes;
     harness_open(&nodes->harness, &nodes->exercise, &nodes->solution, HOST_APART);
-    nodes->run = (struct scene_run){&cast->board, &cast->notice};
-    return conclude(cast, scene_run_begin(&nodes->run, &nodes->harness, &trace));
+    nodes->run = (struct scene_run){&backend->board, &backend->notice};
+    return conclude(backend, scene_run_begin(&nodes->run, &nodes->harness, &trace));
 }
 
-static void close_exercise(struct cast *cast)
+static void close_exercise(struct backend *backend)
 {
-    struct exercise_nodes *nodes = cast->processes;
+    struct exercise_nodes *nodes = backend->processes;
 
     world_free(&nodes->run.world);
     harness_close(&nodes->harness);
@@ -265,12 +265,12 @@ static void close_exercise(struct cast *cast)
     free(nodes);
 }
 
-const struct cast_kind exercise_cast = {.open = open_exercise,
-                                        .close = close_exercise,
-                                        .look = look,
-                                        .move = move_message,
-                                        .act = act,
-                                        .judge = judge_world,
-                                        .draw = draw,
-                                        .mark_step = mark_step,
-                                        .describe = describe};
+const struct backend_kind exercise_backend = {.open = open_exercise,
+                                              .close = close_exercise,
+                                              .look = look,
+                                              .move = move_message,
+                                              .act = act,
+                                              .judge = judge_world,
+                                              .draw = draw,
+                                              .mark_step = mark_step,
+                                              .describe = describe};
