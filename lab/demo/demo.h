@@ -1,5 +1,5 @@
 /* The demonstration measures the guarantee matrix (matrix.h). Each part gets the same commands on the same
- * bad networks, then drills (runs in which a member is killed), then runs for the cost and the speed.
+ * bad networks, then failover tests (runs in which a member is killed), then runs for the cost and the speed.
  * With parts as its arguments, it runs one experiment in them, and shows them side by side (sides.h).
  * With a rule's file among them, the matrix has a row for each argument (demo_rules.c).
  *
@@ -29,8 +29,8 @@ struct demo_run {
     struct run_options options;
     size_t row; /* of the matrix; MATRIX_ROWS_MAX for the chat, which has none */
     enum demo_stage stage;
-    bool own_broker;    /* the run kills RabbitMQ, so it needs a private one */
-    enum promise drill; /* the cell that the run fills, if it is a drill */
+    bool own_broker;       /* the run kills RabbitMQ, so it needs a private one */
+    enum promise failover; /* the cell that the run fills, if it is a failover test */
     enum { CHILD_WAITS, CHILD_RUNS, CHILD_ENDED } state;
     unsigned attempts;
     struct child child;

@@ -46,9 +46,9 @@ bool demo_blame_rule(struct demo *demo, const struct demo_run *run)
     }
     /* A restarted node gets messages about commands that it has forgotten. Few rules expect that. */
     bool follows_kill =
-        run->options.is_drill && access(PATH_OF("%s/lab.jsonl", run->options.directory), F_OK) == 0;
+        run->options.is_failover_test && access(PATH_OF("%s/lab.jsonl", run->options.directory), F_OK) == 0;
     if (follows_kill) {
-        matrix_fail_drill(&demo->matrix.rows[run->row], &run->options, &failure);
+        matrix_fail_failover(&demo->matrix.rows[run->row], &run->options, &failure);
     } else {
         fail_rule(demo, run->row, &failure);
     }

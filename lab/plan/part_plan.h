@@ -81,17 +81,17 @@ struct part_plan {
     struct {
         unsigned operations, rate;
         uint32_t timeout_ms;
-    } pace;                        /* the defaults of --ops, --rate and --timeout, or zeros */
-    const char *first_alias;       /* another name for node1, or NULL */
-    const char *leader_alias;      /* the name for the current leader; NULL: no election */
-    const char *leader_other;      /* a synonym of leader_alias, or NULL */
-    const char *follower_alias;    /* the name for the first non-leader, or NULL */
-    const char *setting;           /* "NAME=value" for all members, or NULL */
-    const char *drill_node;        /* the members to kill for "survives a node" */
-    const char *drill_coordinator; /* the member to kill for "survives the coordinator", or NULL */
-    const char *write_kind;        /* for NET_HOLD: the messages that bring a write to a replica; NULL: all */
-    const char *leader_side;       /* the members that a demo's partition leaves with the leader, or NULL */
-    const char *queue_ending;      /* follows a node's name in the name of its queue */
+    } pace;                           /* the defaults of --ops, --rate and --timeout, or zeros */
+    const char *first_alias;          /* another name for node1, or NULL */
+    const char *leader_alias;         /* the name for the current leader; NULL: no election */
+    const char *leader_other;         /* a synonym of leader_alias, or NULL */
+    const char *follower_alias;       /* the name for the first non-leader, or NULL */
+    const char *setting;              /* "NAME=value" for all members, or NULL */
+    const char *failover_node;        /* the members to kill for "survives a node" */
+    const char *failover_coordinator; /* the member to kill for "survives the coordinator", or NULL */
+    const char *write_kind;   /* for NET_HOLD: the messages that bring a write to a replica; NULL: all */
+    const char *leader_side;  /* the members that a demo's partition leaves with the leader, or NULL */
+    const char *queue_ending; /* follows a node's name in the name of its queue */
     struct part_queue queues[4];
 };
 

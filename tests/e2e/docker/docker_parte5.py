@@ -107,7 +107,7 @@ class Person(Terminal):
         )
 
 
-# ---- the drills ----
+# ---- the failover tests ----
 
 
 def check_setup(composition, ports):

@@ -255,7 +255,7 @@ def test_links_that_are_lost_at_the_same_time_all_count():
     assert judge(text=log(script).replace(":03.000Z", ":02.000Z"))["delivery"]["outcome"] == "unknown"
 
 
-def test_a_drill_that_ended_before_a_node_had_its_broker_again_shows_no_loss():
+def test_a_failover_test_that_ended_before_a_node_had_its_broker_again_shows_no_loss():
     found = judge(f"{LOGS}/slow-broker")
     assert found["status"] != 0 and "violated" not in {
         found[name]["outcome"] for name in ("delivery", "convergence")

@@ -98,8 +98,8 @@ def long_every_run_and_every_counterexample_is_where_the_matrix_says():
         assert 0 < price["p50_us"] <= price["p99_us"] and price["commands_per_second"] > 0, price
 
     # The coordinator of parte2 is RabbitMQ. The lab starts one for this run, kills it, and restarts it.
-    (drill,) = (run for run in rows["parte2"]["runs"] if "coordinator" in run)
-    found = [(event["event"], event["target"]) for event in read_log(f"{drill}/lab.jsonl")]
+    (failover,) = (run for run in rows["parte2"]["runs"] if "coordinator" in run)
+    found = [(event["event"], event["target"]) for event in read_log(f"{failover}/lab.jsonl")]
     assert found == [("kill", "broker"), ("restart", "broker")]
 
     # Messages per command with three nodes. Parte 1: three datagrams. Parte 2: one to the broker, three from
@@ -286,7 +286,7 @@ def demo_of(parts: list[str], *options: str, **settings: str):
                 demo.terminate()
 
 
-def stall_during_the_drill(run: Path, member: str) -> str:
+def stall_during_the_failover_test(run: Path, member: str) -> str:
     """Lets a member get no processor for a while, once the lab kills another. Returns the lab's log."""
     wait_until((run / "lab.jsonl").exists, "the kill")
     kills = (run / "lab.jsonl").read_text()
@@ -302,11 +302,11 @@ def long_members_that_get_no_processor_still_survive_a_node():
     members = {"parte3": "sequencer", "paxos": "acceptor-1"}
     with demo_of(list(members), "--json", AMQP_URL=shared_broker().url) as (demo, runs):
         with ThreadPoolExecutor(len(members)) as pool:
-            drills = [runs / f"{part}-node-seed42" for part in members]
-            kills = list(pool.map(stall_during_the_drill, drills, members.values()))
+            failovers = [runs / f"{part}-node-seed42" for part in members]
+            kills = list(pool.map(stall_during_the_failover_test, failovers, members.values()))
         rows = json.loads(demo.communicate(timeout=LIMIT)[0])["rows"]
-        for run, log in zip(drills, kills):
-            assert (run / "lab.jsonl").read_text().startswith(log), "the drill was repeated"
+        for run, log in zip(failovers, kills):
+            assert (run / "lab.jsonl").read_text().startswith(log), "the failover test was repeated"
     cells = {row["part"]: row["cells"]["survives_node"] for row in rows}
     assert all(cells[part]["outcome"] == "holds" for part in members), cells
 
@@ -322,7 +322,7 @@ def long_a_part_that_stops_without_a_node_does_not_survive_it():
     assert re.search(r"✗ paxos, survives a node: .* answered 0 of", words), words
 
 
-# In a drill, its nodes read only their first commands, as if the machine had kept the others from them.
+# In a failover test, its nodes read only their first commands, as if the machine had delayed the others.
 SLOW_READER = """#!/bin/bash
 case $LOG_FILE in
 *node-seed*) exec "{program}" "$@" < <(sed -u '11~1{{/EXIT/!d}}') ;;
@@ -346,7 +346,7 @@ def demo_of_mock(part: str, script: str, *options: str, size: str = "--quick") -
     return done.returncode, " ".join(done.stdout.split())
 
 
-def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
+def long_a_failover_test_that_shows_nothing_is_named_and_may_be_allowed():
     for options, expected in ([], 2), (["--allow-slow"], 0):
         status, words = demo_of_mock("parte1", SLOW_READER.format(program=program("parte1")), *options)
         assert status == expected, words
@@ -355,7 +355,7 @@ def long_a_drill_that_shows_nothing_is_named_and_may_be_allowed():
         ), words
 
 
-def long_all_three_drills_run_whatever_the_first_shows():
+def long_all_three_failover_tests_run_whatever_the_first_shows():
     wrappers = {(3, 0): '#!/bin/sh\nexec "{program}" "$@"\n', (0, 3): SLOW_READER}
     for expected, script in wrappers.items():
         script = script.format(program=program("parte1"))

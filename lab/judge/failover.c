@@ -1,4 +1,4 @@
-#include "lab/judge/drill.h"
+#include "lab/judge/failover.h"
 
 #include "common/base/words.h"
 #include "common/memory.h"
@@ -8,7 +8,7 @@
 
 /* ---- requests ---- */
 
-struct operation *drill_list_requests(const struct history *history, size_t *count)
+struct operation *failover_list_requests(const struct history *history, size_t *count)
 {
     struct operation *requests = memory_new(history->command_count * sizeof *requests);
 
@@ -39,7 +39,7 @@ struct operation *drill_list_requests(const struct history *history, size_t *cou
 /* ---- the service while the member was down ---- */
 
 /* The first kill of a run, and its consequences. */
-struct drill {
+struct failover {
     const struct history *history;
     struct operation *requests; /* owned */
     bool coordinator;           /* all clients depend on the killed process, so requests to it count too */
@@ -60,66 +60,66 @@ struct drill {
     uint64_t missing; /* acknowledged commands that live replicas lack */
     const struct operation *first_missing;
     uint64_t losses;              /* `missing`, plus the violations of convergence and delivery */
-    const struct verdict *broken; /* a violated verdict that counts for this drill, or NULL */
-    const struct verdict *doubt;  /* an unknown verdict that counts for this drill, or NULL */
+    const struct verdict *broken; /* a violated verdict that counts for this test, or NULL */
+    const struct verdict *doubt;  /* an unknown verdict that counts for this test, or NULL */
 };
 
-/* A command sent this shortly before the restart may be answered after it. A drill that expects answers
- * delays the restart until it has them all. */
+/* A command sent this shortly before the restart may be answered after it. A failover test that expects
+ * answers delays the restart until it has them all. */
 #define IN_TRANSIT_US 600000
 
-static void find_kill(struct drill *drill)
+static void find_kill(struct failover *failover)
 {
-    const struct history *history = drill->history;
+    const struct history *history = failover->history;
 
-    for (size_t i = 0; drill->restart == HISTORY_NONE && i < history->intervention_count; i++) {
+    for (size_t i = 0; failover->restart == HISTORY_NONE && i < history->intervention_count; i++) {
         const struct intervention *intervention = &history->interventions[i];
         const struct event *event = &history->events[intervention->event];
         struct text name = history_text(history, event->target);
-        if (event->kind == EVENT_KILL && drill->kill == HISTORY_NONE) {
-            drill->kill = intervention->event;
-            drill->from_us = event->wall_us;
-            drill->process = intervention->process;
-            drill->target = name;
+        if (event->kind == EVENT_KILL && failover->kill == HISTORY_NONE) {
+            failover->kill = intervention->event;
+            failover->from_us = event->wall_us;
+            failover->process = intervention->process;
+            failover->target = name;
         } else if (event->kind == EVENT_KILL) {
-            buffer_add_format(&drill->others, _(" (and %.*s)"), (int)name.length, name.bytes);
-        } else if (event->kind == EVENT_RESTART && text_equal(name, drill->target)) {
-            drill->restart = intervention->event;
-            drill->to_us = event->wall_us;
+            buffer_add_format(&failover->others, _(" (and %.*s)"), (int)name.length, name.bytes);
+        } else if (event->kind == EVENT_RESTART && text_equal(name, failover->target)) {
+            failover->restart = intervention->event;
+            failover->to_us = event->wall_us;
         }
     }
 }
 
 /* `back_us` is correct only if the requests are added in the order of their times. */
-static void add_request(struct drill *drill, const struct operation *request)
+static void add_request(struct failover *failover, const struct operation *request)
 {
-    const struct history *history = drill->history;
+    const struct history *history = failover->history;
     struct text asked = history_text(history, history->commands[request->command].sender);
     int64_t sent_us = history_time(history, request->invoke);
     bool in_time =
-        request->complete != HISTORY_NONE && history_time(history, request->complete) <= drill->to_us;
+        request->complete != HISTORY_NONE && history_time(history, request->complete) <= failover->to_us;
     bool answered = in_time && request->status == OPERATION_OK;
 
-    if (!drill->coordinator && text_equal(asked, drill->target)) {
+    if (!failover->coordinator && text_equal(asked, failover->target)) {
         return;
     }
-    drill->was_answering |= answered && history_time(history, request->complete) <= drill->from_us;
-    bool was_sent_while_down = sent_us > drill->from_us && sent_us < drill->to_us;
-    bool was_in_transit = !in_time && sent_us + IN_TRANSIT_US > drill->to_us;
+    failover->was_answering |= answered && history_time(history, request->complete) <= failover->from_us;
+    bool was_sent_while_down = sent_us > failover->from_us && sent_us < failover->to_us;
+    bool was_in_transit = !in_time && sent_us + IN_TRANSIT_US > failover->to_us;
     if (!was_sent_while_down || was_in_transit) {
         return;
     }
-    drill->sent++;
+    failover->sent++;
     if (answered) {
-        drill->answered++;
-        if (drill->back_us < 0) {
-            drill->back_us = sent_us - drill->from_us;
+        failover->answered++;
+        if (failover->back_us < 0) {
+            failover->back_us = sent_us - failover->from_us;
         }
         return;
     }
-    drill->back_us = -1;
-    if (drill->failed == NULL || sent_us < history_time(history, drill->failed->invoke)) {
-        drill->failed = request;
+    failover->back_us = -1;
+    if (failover->failed == NULL || sent_us < history_time(history, failover->failed->invoke)) {
+        failover->failed = request;
     }
 }
 
@@ -127,9 +127,9 @@ static void add_request(struct drill *drill, const struct operation *request)
 
 /* Counts the acknowledged commands that a replica has neither delivered nor received in a snapshot, and that
  * no lost link explains. */
-static void count_missing(struct drill *drill, uint32_t process)
+static void count_missing(struct failover *failover, uint32_t process)
 {
-    const struct history *history = drill->history;
+    const struct history *history = failover->history;
 
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *operation = &history->operations[i];
@@ -140,74 +140,76 @@ static void count_missing(struct drill *drill, uint32_t process)
             history_lost_link_of(history, process, operation->command) != NULL) {
             continue;
         }
-        if (drill->missing == 0) {
-            drill->first_missing = operation;
+        if (failover->missing == 0) {
+            failover->first_missing = operation;
         }
-        drill->missing++;
+        failover->missing++;
     }
 }
 
-static void count_verdict(struct drill *drill, const struct verdict *verdict)
+static void count_verdict(struct failover *failover, const struct verdict *verdict)
 {
     if (verdict->outcome == OUTCOME_VIOLATED) {
-        drill->losses += verdict->count;
-        drill->broken = verdict;
+        failover->losses += verdict->count;
+        failover->broken = verdict;
     } else if (verdict->outcome == OUTCOME_UNKNOWN) {
-        drill->doubt = verdict;
+        failover->doubt = verdict;
     }
 }
 
-static void find_losses(struct drill *drill, const struct verdict *verdicts)
+static void find_losses(struct failover *failover, const struct verdict *verdicts)
 {
-    const struct history *history = drill->history;
+    const struct history *history = failover->history;
     bool is_truncated = false;
 
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
         is_truncated |= process->truncated;
         if (process_is_up(process)) {
-            count_missing(drill, p);
+            count_missing(failover, p);
         }
     }
-    drill->losses = drill->missing;
+    failover->losses = failover->missing;
     /* Delivery matters only if there are no acknowledgements, or if a truncated log may hide a loss. */
     if (history->operation_count == 0 ||
         (is_truncated && verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN)) {
-        count_verdict(drill, &verdicts[GUARANTEE_DELIVERY]);
+        count_verdict(failover, &verdicts[GUARANTEE_DELIVERY]);
     }
-    if (drill->process != HISTORY_NONE && history->processes[drill->process].role == ROLE_REPLICA) {
-        count_verdict(drill, &verdicts[GUARANTEE_CONVERGENCE]);
+    if (failover->process != HISTORY_NONE && history->processes[failover->process].role == ROLE_REPLICA) {
+        count_verdict(failover, &verdicts[GUARANTEE_CONVERGENCE]);
     }
 }
 
 /* ---- the verdict ---- */
 
 /* The explanation has three parts: the kill, the service meanwhile, and the data in the end. */
-static void describe_kill(const struct drill *drill, const struct part_plan *plan, struct buffer *explanation)
+static void describe_kill(const struct failover *failover, const struct part_plan *plan,
+                          struct buffer *explanation)
 {
-    bool is_first = plan->first_alias != NULL && text_is(drill->target, "node1");
-    bool is_elected = plan->leader_alias != NULL && drill->coordinator;
+    bool is_first = plan->first_alias != NULL && text_is(failover->target, "node1");
+    bool is_elected = plan->leader_alias != NULL && failover->coordinator;
     char seconds[WORDS_NUMBER_MAX];
 
-    buffer_add_text(explanation, drill->target);
-    buffer_add_text(explanation, buffer_text(&drill->others));
+    buffer_add_text(explanation, failover->target);
+    buffer_add_text(explanation, buffer_text(&failover->others));
     buffer_add_string(explanation, is_first || is_elected ? _(" (the leader)") : "");
-    if (drill->restart == HISTORY_NONE) {
+    if (failover->restart == HISTORY_NONE) {
         buffer_add_string(explanation, _(" was killed, and not restarted. "));
         return;
     }
     buffer_add_format(explanation, _(" was killed, and restarted after %s s. "),
-                      words_number(seconds, (double)(drill->to_us - drill->from_us) / 1e6, 1));
+                      words_number(seconds, (double)(failover->to_us - failover->from_us) / 1e6, 1));
 }
 
-static void describe_service(const struct drill *drill, struct buffer *explanation)
+static void describe_service(const struct failover *failover, struct buffer *explanation)
 {
     buffer_add_format(explanation,
-                      drill->coordinator ? _("Meanwhile the group answered %u of %u commands. ")
-                                         : _("Meanwhile the other nodes answered %u of %u commands. "),
-                      (unsigned)drill->answered, (unsigned)drill->sent);
-    if (drill->coordinator && drill->served && drill->restart != HISTORY_NONE) {
-        int64_t silence_us = history_find_silence(drill->history, drill->from_us, drill->to_us).longest_us;
+                      failover->coordinator ? _("Meanwhile the group answered %u of %u commands. ")
+                                            : _("Meanwhile the other nodes answered %u of %u commands. "),
+                      (unsigned)failover->answered, (unsigned)failover->sent);
+    if (failover->coordinator && failover->served && failover->restart != HISTORY_NONE) {
+        int64_t silence_us =
+            history_find_silence(failover->history, failover->from_us, failover->to_us).longest_us;
         if (silence_us >= 0) {
             buffer_add_format(explanation, _("The longest time without an answer was %.0f ms. "),
                               (double)silence_us / 1000);
@@ -215,43 +217,43 @@ static void describe_service(const struct drill *drill, struct buffer *explanati
     }
 }
 
-static void describe_losses(const struct drill *drill, struct buffer *explanation)
+static void describe_losses(const struct failover *failover, struct buffer *explanation)
 {
-    const struct verdict *verdict = drill->broken != NULL ? drill->broken : drill->doubt;
+    const struct verdict *verdict = failover->broken != NULL ? failover->broken : failover->doubt;
 
-    if (drill->missing > 0) {
+    if (failover->missing > 0) {
         buffer_add_string(explanation, _("In the end, a replica lacks an acknowledged write: "));
-        describe_command(explanation, drill->history, drill->first_missing->command);
+        describe_command(explanation, failover->history, failover->first_missing->command);
     } else if (verdict != NULL) {
         buffer_add_string(explanation, _("The result: "));
         buffer_add_text(explanation, buffer_text(verdict->explanation.length > 0 ? &verdict->explanation
                                                                                  : &verdict->finding));
-    } else if (drill->history->operation_count > 0) {
+    } else if (failover->history->operation_count > 0) {
         buffer_add_string(explanation, _("No acknowledged write was lost"));
     } else {
         buffer_add_string(explanation, _("No write was lost"));
     }
 }
 
-static void cite_drill(const struct drill *drill, struct verdict *verdict)
+static void cite_failover(const struct failover *failover, struct verdict *verdict)
 {
-    verdict_cite(verdict, drill->kill);
-    if (!drill->served && drill->failed != NULL) {
-        verdict_cite(verdict, drill->failed->invoke, drill->failed->complete);
+    verdict_cite(verdict, failover->kill);
+    if (!failover->served && failover->failed != NULL) {
+        verdict_cite(verdict, failover->failed->invoke, failover->failed->complete);
     }
-    verdict_cite(verdict, drill->restart);
-    if (drill->missing > 0) {
-        verdict_cite(verdict, drill->first_missing->complete);
-    } else if (drill->broken != NULL) {
-        verdict_cite_lines(verdict, drill->broken->evidence, drill->broken->evidence_count);
+    verdict_cite(verdict, failover->restart);
+    if (failover->missing > 0) {
+        verdict_cite(verdict, failover->first_missing->complete);
+    } else if (failover->broken != NULL) {
+        verdict_cite_lines(verdict, failover->broken->evidence, failover->broken->evidence_count);
     }
 }
 
 /* Missing answers break a promise only if the kill caused them. Returns the reason why the machine may be the
  * cause, or NULL. */
-static const char *suspect_machine(const struct drill *drill, const struct run_options *run)
+static const char *suspect_machine(const struct failover *failover, const struct run_options *run)
 {
-    if (!drill->coordinator && !drill->was_answering) {
+    if (!failover->coordinator && !failover->was_answering) {
         return _("no command was answered before the kill either: run again");
     }
     if (run_expects_answers(run) && run->was_slow) {
@@ -287,14 +289,14 @@ static bool rewrites_all_keys(const struct history *history, const struct incarn
 /* Equal replicas show a recovery only if the killed replica had something to lose. On a busy machine, the
  * kill may come before its first delivery. Or the broker may still hold all that it delivered, because its
  * acknowledgements were late. Returns the reason why the replica may have survived by luck, or NULL. */
-static const char *suspect_luck(const struct drill *drill, const struct run_options *run)
+static const char *suspect_luck(const struct failover *failover, const struct run_options *run)
 {
-    const struct history *history = drill->history;
+    const struct history *history = failover->history;
 
-    if (drill->coordinator || drill->process == HISTORY_NONE) {
+    if (failover->coordinator || failover->process == HISTORY_NONE) {
         return NULL;
     }
-    const struct process *killed = &history->processes[drill->process];
+    const struct process *killed = &history->processes[failover->process];
     if (killed->role != ROLE_REPLICA) {
         return NULL;
     }
@@ -316,63 +318,63 @@ static bool ended_cut_off(const struct history *history, const struct judgement 
     return history->lost_link_count > 0 && judgement->verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN;
 }
 
-/* Returns the reason why the drill shows nothing, or NULL. */
-static const char *measure_drill(struct drill *drill, const struct run_options *run,
-                                 const struct judgement *judgement)
+/* Returns the reason why the failover test shows nothing, or NULL. */
+static const char *measure_failover(struct failover *failover, const struct run_options *run,
+                                    const struct judgement *judgement)
 {
     size_t count;
 
-    find_kill(drill);
-    if (drill->kill == HISTORY_NONE) {
+    find_kill(failover);
+    if (failover->kill == HISTORY_NONE) {
         return _("the lab logged no kill");
     }
-    if (!drill->coordinator && drill->restart == HISTORY_NONE) {
+    if (!failover->coordinator && failover->restart == HISTORY_NONE) {
         return _("the member was not restarted");
     }
-    drill->requests = drill_list_requests(drill->history, &count);
+    failover->requests = failover_list_requests(failover->history, &count);
     for (size_t i = 0; i < count; i++) {
-        add_request(drill, &drill->requests[i]);
+        add_request(failover, &failover->requests[i]);
     }
-    drill->served = drill->coordinator ? drill->back_us >= 0 : drill->answered == drill->sent;
-    find_losses(drill, judgement->verdicts);
-    if (drill->sent == 0) {
+    failover->served = failover->coordinator ? failover->back_us >= 0 : failover->answered == failover->sent;
+    find_losses(failover, judgement->verdicts);
+    if (failover->sent == 0) {
         return _("no command was sent while the member was down");
     }
-    if (drill->losses > 0) {
+    if (failover->losses > 0) {
         return NULL;
     }
-    if (ended_cut_off(drill->history, judgement)) {
+    if (ended_cut_off(failover->history, judgement)) {
         return _("a member stopped while it was cut off from its broker or its peers: run again");
     }
-    return drill->served ? suspect_luck(drill, run) : suspect_machine(drill, run);
+    return failover->served ? suspect_luck(failover, run) : suspect_machine(failover, run);
 }
 
-const char *drill_judge(const struct run_options *run, const struct history *history,
-                        const struct judgement *judgement, struct verdict *verdict)
+const char *failover_judge(const struct run_options *run, const struct history *history,
+                           const struct judgement *judgement, struct verdict *verdict)
 {
-    struct drill drill = {.history = history,
-                          .coordinator = run_kind_of(run) == RUN_COORDINATOR,
-                          .kill = HISTORY_NONE,
-                          .restart = HISTORY_NONE,
-                          .to_us = INT64_MAX,
-                          .back_us = -1};
-    const char *reason = measure_drill(&drill, run, judgement);
+    struct failover failover = {.history = history,
+                                .coordinator = run_kind_of(run) == RUN_COORDINATOR,
+                                .kill = HISTORY_NONE,
+                                .restart = HISTORY_NONE,
+                                .to_us = INT64_MAX,
+                                .back_us = -1};
+    const char *reason = measure_failover(&failover, run, judgement);
 
     *verdict = (struct verdict){.outcome = OUTCOME_UNKNOWN};
     if (reason == NULL) {
-        uint64_t unanswered = drill.served ? 0 : drill.sent - drill.answered;
-        verdict->count = drill.losses + unanswered;
+        uint64_t unanswered = failover.served ? 0 : failover.sent - failover.answered;
+        verdict->count = failover.losses + unanswered;
         if (verdict->count > 0) {
             verdict->outcome = OUTCOME_VIOLATED;
-        } else if (drill.doubt == NULL) {
+        } else if (failover.doubt == NULL) {
             verdict->outcome = OUTCOME_HOLDS;
         }
-        describe_kill(&drill, part_plan_find(run->part), &verdict->explanation);
-        describe_service(&drill, &verdict->explanation);
-        describe_losses(&drill, &verdict->explanation);
-        cite_drill(&drill, verdict);
+        describe_kill(&failover, part_plan_find(run->part), &verdict->explanation);
+        describe_service(&failover, &verdict->explanation);
+        describe_losses(&failover, &verdict->explanation);
+        cite_failover(&failover, verdict);
     }
-    free(drill.requests);
-    buffer_free(&drill.others);
+    free(failover.requests);
+    buffer_free(&failover.others);
     return reason;
 }

@@ -1,5 +1,6 @@
-/* Holds a drill's clock until the group is ready for the next event. drill_timing.h has the rule. */
-#include "lab/run/drill_timing.h"
+/* Holds a failover test's clock until the group is ready for the next event. failover_timing.h has the
+ * rule. */
+#include "lab/run/failover_timing.h"
 
 #define SILENCE_MS 10000
 #define SAMPLE_MS  25 /* between two looks at the members' states in /proc, which are expensive */
@@ -26,7 +27,7 @@ static bool is_under_way(struct clients *clients)
     return true;
 }
 
-static bool lacks_evidence(const struct drill_timing *timing, struct clients *clients, int64_t in_ms)
+static bool lacks_evidence(const struct failover_timing *timing, struct clients *clients, int64_t in_ms)
 {
     if (timing->is_down) {
         return in_ms <= 0 && run_expects_answers(clients->options) && clients_await_answer(clients);
@@ -35,10 +36,10 @@ static bool lacks_evidence(const struct drill_timing *timing, struct clients *cl
 }
 
 /* Measures the time in which the member is down, beginning anew with each kill. */
-static void follow_outage(struct drill_timing *timing, bool is_down, uint64_t now_ms, bool is_stalled)
+static void follow_outage(struct failover_timing *timing, bool is_down, uint64_t now_ms, bool is_stalled)
 {
     if (is_down && !timing->is_down) {
-        *timing = (struct drill_timing){.outage = patience_begin(now_ms)};
+        *timing = (struct failover_timing){.outage = patience_begin(now_ms)};
     }
     timing->is_down = is_down;
     if (is_down) {
@@ -46,8 +47,8 @@ static void follow_outage(struct drill_timing *timing, bool is_down, uint64_t no
     }
 }
 
-/* Measures the time without an answer, while the drill waits. Each answer begins it anew. */
-static void follow_silence(struct drill_timing *timing, bool waits, unsigned answered, uint64_t now_ms,
+/* Measures the time without an answer, while the failover test waits. Each answer begins it anew. */
+static void follow_silence(struct failover_timing *timing, bool waits, unsigned answered, uint64_t now_ms,
                            bool is_stalled)
 {
     if (!timing->is_waiting || answered != timing->answered) {
@@ -61,8 +62,8 @@ static void follow_silence(struct drill_timing *timing, bool waits, unsigned ans
     }
 }
 
-void drill_observe(struct drill_timing *timing, struct clients *clients, const struct schedule_event *next,
-                   int64_t in_ms)
+void failover_observe(struct failover_timing *timing, struct clients *clients,
+                      const struct schedule_event *next, int64_t in_ms)
 {
     /* The members' time-outs also run while the lab is paused, so this is not the host's clock. */
     uint64_t now_ms = uv_now(&clients->group->host->loop);
@@ -76,12 +77,12 @@ void drill_observe(struct drill_timing *timing, struct clients *clients, const s
     follow_silence(timing, lacks_evidence(timing, clients, in_ms), clients->answered, now_ms, is_stalled);
 }
 
-bool drill_must_wait(const struct drill_timing *timing)
+bool failover_must_wait(const struct failover_timing *timing)
 {
     return timing->is_waiting && !patience_is_over(&timing->silence, SILENCE_MS);
 }
 
-bool drill_was_slow(const struct drill_timing *timing)
+bool failover_was_slow(const struct failover_timing *timing)
 {
     double delay_ms = (double)patience_waited_ms(&timing->outage) - timing->outage.counted_ms;
 
