@@ -208,7 +208,7 @@ int broker_command(const struct lab_options *options, struct error *error)
     struct run_host *host = &session.host;
 
     if (options->stop) {
-        bool was_running = keeper_stop();
+        bool was_running = broker_daemon_stop();
         puts(was_running ? _("The background RabbitMQ has stopped.")
                          : _("No RabbitMQ is running in the background."));
         return 0;

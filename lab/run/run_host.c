@@ -32,7 +32,7 @@ void run_host_find_broker(struct run_host *host, unsigned private_nodes)
         start_broker(host, private_nodes);
         return;
     }
-    if (keeper_lease_open(&host->lease, &host->loop, &host->error) != 0) {
+    if (broker_lease_open(&host->lease, &host->loop, &host->error) != 0) {
         return;
     }
     if (host->lease.connection <= 0) { /* there is no kept broker */
@@ -43,8 +43,8 @@ void run_host_find_broker(struct run_host *host, unsigned private_nodes)
 /* Sets the host's URL once a broker is ready, and its error if the broker has failed. */
 static void watch_broker(struct run_host *host)
 {
-    if (host->lease.connection > 0 && !keeper_lease_poll(&host->lease)) {
-        keeper_lease_close(&host->lease);
+    if (host->lease.connection > 0 && !broker_lease_poll(&host->lease)) {
+        broker_lease_close(&host->lease);
         if (host->url == NULL) { /* a run that has not begun falls back on a private broker */
             start_broker(host, 1);
         } else {
@@ -130,11 +130,11 @@ void run_host_close(struct run_host *host)
         uv_close((uv_handle_t *)&host->signals[i], NULL);
     }
     uv_close((uv_handle_t *)&host->turn, NULL);
-    if (host->lease.connection > 0 && host->lease.started_keeper && isatty(STDERR_FILENO)) {
+    if (host->lease.connection > 0 && host->lease.started_daemon && isatty(STDERR_FILENO)) {
         fprintf(stderr, _("RabbitMQ stays up for the next run. To stop it: %s broker --stop\n"),
                 program_command());
     }
-    keeper_lease_close(&host->lease);
+    broker_lease_close(&host->lease);
     broker_stop(&host->broker);
     uv_run(&host->loop, UV_RUN_DEFAULT);
     uv_loop_close(&host->loop);

@@ -7,7 +7,7 @@
 
 #include "lab/base/progress.h"
 #include "lab/run/broker.h"
-#include "lab/run/keeper.h"
+#include "lab/run/broker_daemon.h"
 
 /* The usual wait of one run_host_turn. The lab then reacts to a key or a signal without a visible delay. */
 #define RUN_HOST_TURN_MS 20
@@ -20,7 +20,7 @@ struct run_host {
     /* Does not advance while the lab is paused. A suspended machine therefore causes no time-outs. */
     uint64_t time_ms;
     const char *directory; /* for the files of a private broker */
-    struct keeper_lease lease;
+    struct broker_lease lease;
     struct rabbitmq broker;
     const char *url; /* AMQP_URL; NULL until a broker is ready */
     unsigned interrupts;

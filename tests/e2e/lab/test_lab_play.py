@@ -450,7 +450,7 @@ def test_runs_share_a_kept_broker_but_not_a_virtual_host():
                 assert b"No RabbitMQ" in subprocess.check_output(stop, env=os.environ | settings)
             assert "has stopped" in lab("broker", "--stop", **settings)[1] and not os.path.exists(kept)
             assert second.wait(LIMIT) == 2
-        wait_until(lambda: not alive(cache), "the end of the keeper and of RabbitMQ")
+        wait_until(lambda: not alive(cache), "the end of the daemon and of RabbitMQ")
         assert lab("broker", "--stop", **settings) == (0, "No RabbitMQ is running in the background.\n", "")
 
 
@@ -466,7 +466,7 @@ def long_an_idle_broker_stops():
     with own_cache(LAB_BROKER_IDLE="1") as (cache, settings):
         options = ["--rate", "30", "--expect", "delivery", "--out", f"{cache}/run"]
         assert lab("run", "parte2", *options, **settings)[0] == 0
-        wait_until(lambda: not alive(cache), "the end of the keeper and of RabbitMQ")
+        wait_until(lambda: not alive(cache), "the end of the daemon and of RabbitMQ")
         assert os.listdir(f"{cache}/ordem") == []
 
 

@@ -1,4 +1,4 @@
-#include "lab/run/keeper.h"
+#include "lab/run/broker_daemon.h"
 
 #include "common/base/container_of.h"
 #include "common/base/random.h"
@@ -52,8 +52,8 @@ static bool is_same_user(int connection)
 
 /* ---- the run's side ---- */
 
-/* There is one keeper for each user, cache folder and RabbitMQ installation. */
-static struct sockaddr_un keeper_address(void)
+/* There is one daemon for each user, cache folder and RabbitMQ installation. */
+static struct sockaddr_un daemon_address(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     uint64_t installation = random_hash(text_of(config_text("LAB_RABBITMQ", "")));
@@ -66,7 +66,7 @@ static struct sockaddr_un keeper_address(void)
 /* Returns the connection, or -1. */
 static int send_request(char request)
 {
-    const struct sockaddr_un address = keeper_address();
+    const struct sockaddr_un address = daemon_address();
     int connection = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     if (connection < 0) {
@@ -80,10 +80,10 @@ static int send_request(char request)
     return connection;
 }
 
-/* Only one process can bind the name, so two runs never start two keepers. */
-static void start_keeper(struct keeper_lease *lease, uv_loop_t *loop)
+/* Only one process can bind the name, so two runs never start two daemons. */
+static void start_daemon(struct broker_lease *lease, uv_loop_t *loop)
 {
-    const struct sockaddr_un address = keeper_address();
+    const struct sockaddr_un address = daemon_address();
     int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     if (listener < 0) {
@@ -99,26 +99,26 @@ static void start_keeper(struct keeper_lease *lease, uv_loop_t *loop)
                                               .stdio = &input,
                                               .stdio_count = 1,
                                               .flags = UV_PROCESS_DETACHED};
-        lease->started_keeper = uv_spawn(loop, &lease->keeper, &options) == 0;
-        uv_close((uv_handle_t *)&lease->keeper, NULL);
+        lease->started_daemon = uv_spawn(loop, &lease->daemon, &options) == 0;
+        uv_close((uv_handle_t *)&lease->daemon, NULL);
     }
     close(listener);
 }
 
-int keeper_lease_open(struct keeper_lease *lease, uv_loop_t *loop, struct error *error)
+int broker_lease_open(struct broker_lease *lease, uv_loop_t *loop, struct error *error)
 {
     int64_t idle_seconds;
     int code = read_idle_seconds(&idle_seconds, error);
 
     if (code == 0 && idle_seconds > 0 && broker_is_installed()) {
-        start_keeper(lease, loop);
+        start_daemon(lease, loop);
         lease->connection = send_request(REQUEST_LEASE);
     }
     return code;
 }
 
-/* The keeper sends the line with one write, so it arrives whole. */
-bool keeper_lease_poll(struct keeper_lease *lease)
+/* The daemon sends the line with one write, so it arrives whole. */
+bool broker_lease_poll(struct broker_lease *lease)
 {
     ssize_t length = recv(lease->connection, lease->url, sizeof lease->url, MSG_DONTWAIT);
 
@@ -128,7 +128,7 @@ bool keeper_lease_poll(struct keeper_lease *lease)
     return length > 0 || (length < 0 && errno == EAGAIN);
 }
 
-void keeper_lease_close(struct keeper_lease *lease)
+void broker_lease_close(struct broker_lease *lease)
 {
     if (lease->connection > 0) {
         close(lease->connection);
@@ -136,19 +136,19 @@ void keeper_lease_close(struct keeper_lease *lease)
     lease->connection = 0;
 }
 
-bool keeper_stop(void)
+bool broker_daemon_stop(void)
 {
     int connection = send_request(REQUEST_STOP);
     char byte;
 
     if (connection >= 0) {
-        (void)recv(connection, &byte, 1, 0); /* returns when the keeper exits */
+        (void)recv(connection, &byte, 1, 0); /* returns when the daemon exits */
         close(connection);
     }
     return connection >= 0;
 }
 
-/* ---- the keeper ---- */
+/* ---- the daemon ---- */
 
 /* A connection, and the virtual host that belongs to it. */
 struct tenant {
@@ -169,25 +169,25 @@ static struct {
     unsigned virtual_hosts;
     struct child child;    /* creates or deletes one virtual host at a time */
     struct tenant *served; /* the tenant that `child` works for; NULL: no child runs */
-} keeper;
+} server;
 
 static void free_handle(uv_handle_t *handle)
 {
     free(handle);
 }
 
-/* The connections stay open until the process exits, so that keeper_stop can wait for that. */
+/* The connections stay open until the process exits, so that broker_daemon_stop can wait for that. */
 static void stop(void)
 {
-    if (!keeper.broker.stopping) {
-        uv_close((uv_handle_t *)&keeper.listener, NULL);
+    if (!server.broker.stopping) {
+        uv_close((uv_handle_t *)&server.listener, NULL);
         close(STDIN_FILENO); /* libuv never closes the standard streams */
-        uv_timer_stop(&keeper.idle);
-        for (struct tenant *tenant = keeper.tenants; tenant != NULL; tenant = tenant->next) {
+        uv_timer_stop(&server.idle);
+        for (struct tenant *tenant = server.tenants; tenant != NULL; tenant = tenant->next) {
             uv_read_stop((uv_stream_t *)&tenant->pipe);
         }
-        child_signal(&keeper.child, SIGKILL);
-        broker_stop(&keeper.broker);
+        child_signal(&server.child, SIGKILL);
+        broker_stop(&server.broker);
     }
 }
 
@@ -207,15 +207,15 @@ static void change_virtual_host(struct tenant *tenant)
                  tenant->number);
         tenant->number = 0;
     } else {
-        tenant->number = ++keeper.virtual_hosts;
+        tenant->number = ++server.virtual_hosts;
         snprintf(
             expression, sizeof expression,
             "V = <<\"run%u\">>, All = <<\".*\">>, rabbit_vhost:add(V, <<\"lab\">>), "
             "ok = rabbit_auth_backend_internal:set_permissions(<<\"%s\">>, V, All, All, All, <<\"lab\">>).",
-            tenant->number, keeper.broker.user);
+            tenant->number, server.broker.user);
     }
-    keeper.served = tenant;
-    if (broker_evaluate(&keeper.broker, &keeper.child, expression, NULL) != 0) {
+    server.served = tenant;
+    if (broker_evaluate(&server.broker, &server.child, expression, NULL) != 0) {
         stop();
     }
 }
@@ -223,12 +223,12 @@ static void change_virtual_host(struct tenant *tenant)
 /* Starts the next change of a virtual host, or the idle timer. Called after every event. */
 static void serve(void)
 {
-    struct tenant **link = &keeper.tenants;
+    struct tenant **link = &server.tenants;
 
-    if (!keeper.broker.ready || keeper.broker.stopping) {
+    if (!server.broker.ready || server.broker.stopping) {
         return;
     }
-    while (*link != NULL && keeper.served == NULL) {
+    while (*link != NULL && server.served == NULL) {
         struct tenant *tenant = *link;
         if (tenant->gone && tenant->number == 0) {
             *link = tenant->next;
@@ -239,8 +239,8 @@ static void serve(void)
             link = &tenant->next;
         }
     }
-    if (keeper.tenants == NULL) {
-        uv_timer_start(&keeper.idle, on_idle, (uint64_t)keeper.idle_seconds * 1000, 0);
+    if (server.tenants == NULL) {
+        uv_timer_start(&server.idle, on_idle, (uint64_t)server.idle_seconds * 1000, 0);
     }
 }
 
@@ -254,14 +254,14 @@ static void on_broker_change(struct broker_node *node)
 
 static void on_child_end(struct child *child)
 {
-    const struct tenant *tenant = keeper.served;
+    const struct tenant *tenant = server.served;
     int connection;
 
-    keeper.served = NULL;
+    server.served = NULL;
     if (child->end_status != 0 || child->end_signal != 0) {
         stop();
     } else if (!tenant->gone && uv_fileno((const uv_handle_t *)&tenant->pipe, &connection) == 0) {
-        dprintf(connection, "%s/run%u\n", keeper.broker.url, tenant->number);
+        dprintf(connection, "%s/run%u\n", server.broker.url, tenant->number);
     }
     serve();
 }
@@ -295,13 +295,13 @@ static void on_connection(uv_stream_t *listener, int status)
         uv_close((uv_handle_t *)&tenant->pipe, free_handle);
         return;
     }
-    tenant->next = keeper.tenants;
-    keeper.tenants = tenant;
-    uv_timer_stop(&keeper.idle);
+    tenant->next = server.tenants;
+    server.tenants = tenant;
+    uv_timer_stop(&server.idle);
     uv_read_start((uv_stream_t *)&tenant->pipe, make_room_for_request, on_request);
 }
 
-int keeper_command(int argc, char **argv)
+int broker_daemon_command(int argc, char **argv)
 {
     const char *folder = cache_folder();
     struct error error;
@@ -315,14 +315,14 @@ int keeper_command(int argc, char **argv)
                                            .directory = is_writable ? folder : "",
                                            .host = "127.0.0.1"};
     uv_loop_t *loop = uv_default_loop();
-    keeper.broker.on_change = on_broker_change;
-    keeper.child.on_end = on_child_end;
-    uv_timer_init(loop, &keeper.idle);
-    uv_pipe_init(loop, &keeper.listener, 0);
-    if (!is_same_user(STDIN_FILENO) || read_idle_seconds(&keeper.idle_seconds, &error) != 0 ||
-        uv_pipe_open(&keeper.listener, STDIN_FILENO) != 0 ||
-        uv_listen((uv_stream_t *)&keeper.listener, BACKLOG, on_connection) != 0 ||
-        broker_start(&keeper.broker, loop, &options, &error) != 0) {
+    server.broker.on_change = on_broker_change;
+    server.child.on_end = on_child_end;
+    uv_timer_init(loop, &server.idle);
+    uv_pipe_init(loop, &server.listener, 0);
+    if (!is_same_user(STDIN_FILENO) || read_idle_seconds(&server.idle_seconds, &error) != 0 ||
+        uv_pipe_open(&server.listener, STDIN_FILENO) != 0 ||
+        uv_listen((uv_stream_t *)&server.listener, BACKLOG, on_connection) != 0 ||
+        broker_start(&server.broker, loop, &options, &error) != 0) {
         return EXIT_FAILURE;
     }
     uv_run(loop, UV_RUN_DEFAULT);
