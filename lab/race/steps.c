@@ -61,7 +61,7 @@ void race_read_log_line(struct race *race, const struct json_object *line)
 
 void race_begin_step(struct race *race, uint64_t limit_ms)
 {
-    race->patience = patience_begin(race->now_ms);
+    race->stopwatch = stopwatch_start(race->now_ms);
     race->limit_ms = limit_ms;
 }
 
@@ -78,9 +78,9 @@ bool race_turn(struct race *race)
         write_faults(race);
     }
     bool goes_on = race->group->turn(race);
-    patience_add(&race->patience, race->now_ms, race->is_stalled);
-    race->was_too_slow |= patience_waited_ms(&race->patience) > PATIENCE_LIMIT_MS;
-    return goes_on && !patience_is_over(&race->patience, race->limit_ms);
+    stopwatch_update(&race->stopwatch, race->now_ms, race->is_stalled);
+    race->was_too_slow |= stopwatch_elapsed_ms(&race->stopwatch) > STOPWATCH_LIMIT_MS;
+    return goes_on && !stopwatch_has_reached(&race->stopwatch, race->limit_ms);
 }
 
 /* True if the awaited message or answer may depend on other messages that the lab holds. */
@@ -174,13 +174,13 @@ void race_let_flow(struct race *race, const struct tally_replica *there, const c
     double news_ms = 0;
 
     race_begin_step(race, race->step_ms);
-    while (race->patience.counted_ms < MIN(news_ms + RACE_SILENCE_MS, RACE_FLOW_MS) && race_turn(race)) {
+    while (race->stopwatch.counted_ms < MIN(news_ms + RACE_SILENCE_MS, RACE_FLOW_MS) && race_turn(race)) {
         for (const struct tally_replica *replica = race->tally.replicas; replica <= last; replica++) {
             held_list_release_others(&race->held, replica->name,
                                      replica == there ? late_there : late_elsewhere);
         }
         if (!held_list_is_done(&race->held)) {
-            news_ms = race->patience.counted_ms;
+            news_ms = race->stopwatch.counted_ms;
         }
     }
 }

@@ -8,7 +8,7 @@
 
 #include "lab/plan/faults_file.h"
 #include "lab/plan/part_plan.h"
-#include "lab/plan/patience.h"
+#include "lab/plan/stopwatch.h"
 #include "lab/race/held.h"
 #include "lab/race/tally.h"
 
@@ -70,8 +70,8 @@ struct race {
     } * members;         /* owned */
     size_t member_count, member_capacity;
     struct held_list held;
-    struct patience patience;
-    uint64_t limit_ms; /* of `patience` */
+    struct stopwatch stopwatch;
+    uint64_t limit_ms; /* of `stopwatch` */
 };
 
 /* Settings of the network: no faults at all, and the same while all messages wait in transit. */

@@ -7,7 +7,7 @@
 #ifndef ORDEM_BROKER_H
 #define ORDEM_BROKER_H
 
-#include "lab/plan/patience.h"
+#include "lab/plan/stopwatch.h"
 #include "lab/run/child.h"
 #include "lab/run/ports.h"
 
@@ -33,9 +33,9 @@ enum broker_node_state {
 struct broker_node {
     struct rabbitmq *broker;
     struct child child;
-    int probe;                /* a socket that waits for the node's greeting; 0: not open */
-    uv_timer_t turn;          /* repeats the probe */
-    struct patience patience; /* for the greeting */
+    int probe;                  /* a socket that waits for the node's greeting; 0: not open */
+    uv_timer_t turn;            /* repeats the probe */
+    struct stopwatch stopwatch; /* for the greeting */
     uint16_t port;
     unsigned number; /* from 1 */
     enum broker_node_state state;

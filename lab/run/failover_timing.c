@@ -39,11 +39,11 @@ static bool lacks_evidence(const struct failover_timing *timing, struct clients 
 static void follow_outage(struct failover_timing *timing, bool is_down, uint64_t now_ms, bool is_stalled)
 {
     if (is_down && !timing->is_down) {
-        *timing = (struct failover_timing){.outage = patience_begin(now_ms)};
+        *timing = (struct failover_timing){.outage = stopwatch_start(now_ms)};
     }
     timing->is_down = is_down;
     if (is_down) {
-        patience_add(&timing->outage, now_ms, is_stalled);
+        stopwatch_update(&timing->outage, now_ms, is_stalled);
     }
 }
 
@@ -52,12 +52,12 @@ static void follow_silence(struct failover_timing *timing, bool waits, unsigned 
                            bool is_stalled)
 {
     if (!timing->is_waiting || answered != timing->answered) {
-        timing->silence = patience_begin(now_ms);
+        timing->silence = stopwatch_start(now_ms);
         timing->answered = answered;
     }
     timing->is_waiting = waits;
     if (waits) {
-        patience_add(&timing->silence, now_ms, is_stalled);
+        stopwatch_update(&timing->silence, now_ms, is_stalled);
         timing->has_stopped = timing->silence.counted_ms > SILENCE_MS;
     }
 }
@@ -79,12 +79,12 @@ void failover_observe(struct failover_timing *timing, struct clients *clients,
 
 bool failover_must_wait(const struct failover_timing *timing)
 {
-    return timing->is_waiting && !patience_is_over(&timing->silence, SILENCE_MS);
+    return timing->is_waiting && !stopwatch_has_reached(&timing->silence, SILENCE_MS);
 }
 
 bool failover_was_slow(const struct failover_timing *timing)
 {
-    double delay_ms = (double)patience_waited_ms(&timing->outage) - timing->outage.counted_ms;
+    double delay_ms = (double)stopwatch_elapsed_ms(&timing->outage) - timing->outage.counted_ms;
 
     return delay_ms > SLOW_MS && !timing->has_stopped;
 }

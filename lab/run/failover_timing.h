@@ -13,11 +13,11 @@
 /* Zeroed at first. */
 struct failover_timing {
     bool is_waiting;
-    unsigned answered;       /* the clients' count at the beginning of `silence` */
-    struct patience silence; /* since the wait began, or since its latest answer */
-    bool is_down;            /* between the kill and the restart */
-    struct patience outage;  /* since the kill */
-    bool is_stalled;         /* the result of group_is_stalled at `sampled_ms` */
+    unsigned answered;        /* the clients' count at the beginning of `silence` */
+    struct stopwatch silence; /* since the wait began, or since its latest answer */
+    bool is_down;             /* between the kill and the restart */
+    struct stopwatch outage;  /* since the kill */
+    bool is_stalled;          /* the result of group_is_stalled at `sampled_ms` */
     uint64_t sampled_ms;
     bool has_stopped; /* the group left the clients without an answer, although it could work */
 };

@@ -1,4 +1,4 @@
-#include "lab/plan/patience.h"
+#include "lab/plan/stopwatch.h"
 
 #include "common/base/min_max.h"
 
@@ -41,24 +41,24 @@ static double slowdown_by(double processes)
     return MAX(processes / (HARMLESS_PROCESSES * count_processors()), 1);
 }
 
-struct patience patience_begin(uint64_t now_ms)
+struct stopwatch stopwatch_start(uint64_t now_ms)
 {
-    return (struct patience){.began_ms = now_ms, .now_ms = now_ms};
+    return (struct stopwatch){.began_ms = now_ms, .now_ms = now_ms};
 }
 
-void patience_add(struct patience *patience, uint64_t now_ms, bool is_stalled)
+void stopwatch_update(struct stopwatch *stopwatch, uint64_t now_ms, bool is_stalled)
 {
-    uint64_t turn_ms = MIN(now_ms - patience->now_ms, TURN_MAX_MS);
+    uint64_t turn_ms = MIN(now_ms - stopwatch->now_ms, TURN_MAX_MS);
 
-    patience->now_ms = now_ms;
+    stopwatch->now_ms = now_ms;
     if (!is_stalled) {
-        patience->counted_ms += (double)turn_ms / slowdown_by(count_runnable());
+        stopwatch->counted_ms += (double)turn_ms / slowdown_by(count_runnable());
     }
 }
 
-bool patience_is_over(const struct patience *patience, uint64_t ms)
+bool stopwatch_has_reached(const struct stopwatch *stopwatch, uint64_t ms)
 {
-    return patience->counted_ms > (double)ms || patience_waited_ms(patience) > PATIENCE_LIMIT_MS;
+    return stopwatch->counted_ms > (double)ms || stopwatch_elapsed_ms(stopwatch) > STOPWATCH_LIMIT_MS;
 }
 
 struct machine_load machine_load(void)

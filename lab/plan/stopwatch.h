@@ -1,35 +1,35 @@
 /* Measures a wait so that a slow machine causes no timeout. Time counts less while many processes wait for a
  * processor, and not at all while the awaited processes cannot run. */
-#ifndef ORDEM_PATIENCE_H
-#define ORDEM_PATIENCE_H
+#ifndef ORDEM_STOPWATCH_H
+#define ORDEM_STOPWATCH_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 /* After this long, a wait ends without a result, however little of it has counted. */
-#define PATIENCE_LIMIT_MS 120000
+#define STOPWATCH_LIMIT_MS 120000
 
 /* The judge calls an unsent write lost after this long without any delivery. So a run waits as long. */
 #define JUDGE_UNSENT_WAIT_MS 10000
 
-struct patience {
+struct stopwatch {
     uint64_t began_ms, now_ms;
     double counted_ms; /* the time in which the awaited processes could work */
 };
 
-struct patience patience_begin(uint64_t now_ms);
+struct stopwatch stopwatch_start(uint64_t now_ms);
 
 /* Adds the time since the last call. `is_stalled`: an awaited process is stopped, or waits for a disk. */
-void patience_add(struct patience *patience, uint64_t now_ms, bool is_stalled);
+void stopwatch_update(struct stopwatch *stopwatch, uint64_t now_ms, bool is_stalled);
 
 /* The time since the beginning, whether it has counted or not. */
-static inline uint64_t patience_waited_ms(const struct patience *patience)
+static inline uint64_t stopwatch_elapsed_ms(const struct stopwatch *stopwatch)
 {
-    return patience->now_ms - patience->began_ms;
+    return stopwatch->now_ms - stopwatch->began_ms;
 }
 
-/* True if `ms` have counted, or if the wait has reached PATIENCE_LIMIT_MS. */
-bool patience_is_over(const struct patience *patience, uint64_t ms);
+/* True if `ms` have counted, or if the wait has reached STOPWATCH_LIMIT_MS. */
+bool stopwatch_has_reached(const struct stopwatch *stopwatch, uint64_t ms);
 
 /* The average number of processes that wanted a processor during the last minute. */
 struct machine_load {
