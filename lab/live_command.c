@@ -37,7 +37,7 @@ static int play_scenes(struct session *session, const struct lab_options *argume
                                                     .public_url = arguments->public_url,
                                                     .port = arguments->port,
                                                     .pause_s = arguments->pause_s,
-                                                    .patience_s = arguments->patience_s};
+                                                    .timeout_s = arguments->action_timeout_s};
     session->options = arguments->run;
     if (arguments->save != NULL && directory_make(arguments->save, "--save", error) != 0) {
         return error->code;

@@ -13,11 +13,11 @@
 
 #define EXIT_NOT_STARTED 2
 
-#define TURN_MS     100
-#define TURN_LINES  5000    /* so that a busy group does not delay the guide's answer to a signal */
-#define QUIET_US    1000000 /* the members' lines must come before the guide's */
-#define SETTLE_MS   8000    /* the longest wait for that silence */
-#define PATIENCE_MS 60000   /* RabbitMQ needs 10 to 20 seconds to start, and minutes on a busy machine */
+#define TURN_MS    100
+#define TURN_LINES 5000    /* so that a busy group does not delay the guide's answer to a signal */
+#define QUIET_US   1000000 /* the members' lines must come before the guide's */
+#define SETTLE_MS  8000    /* the longest wait for that silence */
+#define TIMEOUT_MS 60000   /* RabbitMQ needs 10 to 20 seconds to start, and minutes on a busy machine */
 
 struct guide {
     const struct part_plan *plan;
@@ -137,7 +137,7 @@ static void print_unready_members(const struct guide *guide)
 /* Returns false after a signal. */
 static bool await_group(struct guide *guide)
 {
-    uint64_t report_ms = PATIENCE_MS;
+    uint64_t report_ms = TIMEOUT_MS;
     bool awaited_broker = false;
 
     while (!is_group_ready(guide)) {
@@ -147,7 +147,7 @@ static bool await_group(struct guide *guide)
         print_exited_members(guide);
         bool awaits_broker = readiness_awaits_broker(&guide->readiness);
         if (awaited_broker && !awaits_broker) { /* Compose starts the members only now */
-            report_ms = guide->host.time_ms + PATIENCE_MS;
+            report_ms = guide->host.time_ms + TIMEOUT_MS;
         }
         awaited_broker = awaits_broker;
         if (guide->host.time_ms > report_ms) {
@@ -158,10 +158,10 @@ static bool await_group(struct guide *guide)
             } else if (guide->exited.length == 0) {
                 print_unready_members(guide);
             }
-            report_ms += PATIENCE_MS;
+            report_ms += TIMEOUT_MS;
         }
     }
-    return await(guide, has_caught_up, PATIENCE_MS) && await(guide, has_settled, SETTLE_MS);
+    return await(guide, has_caught_up, TIMEOUT_MS) && await(guide, has_settled, SETTLE_MS);
 }
 
 /* ---- while the group runs ---- */

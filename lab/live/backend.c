@@ -82,7 +82,7 @@ void backend_turn(struct backend *backend)
 
 void backend_begin(struct backend *backend)
 {
-    backend->deadline_ms = backend->host->time_ms + 1000 * (uint64_t)backend->patience_s;
+    backend->deadline_ms = backend->host->time_ms + 1000 * (uint64_t)backend->timeout_s;
 }
 
 bool backend_wait_more(struct backend *backend)

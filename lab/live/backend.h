@@ -55,7 +55,7 @@ struct backend {
     const struct scene *scene;
     struct run_host *host;
     struct run_options options;        /* the folder for the logs, and --program */
-    int patience_s;                    /* the time limit for the effect of one action */
+    int timeout_s;                     /* the time limit for the effect of one action */
     void (*on_turn)(struct backend *); /* called when the state may have changed */
 
     struct board board;

@@ -179,7 +179,7 @@ static bool perform(struct player *player, const struct cue *cue)
     }
     if (backend->notice.code == ERROR_NONE) {
         error_set(&backend->notice, ERROR_PROCESS, "%.120s:%u: \"%.128s\" did not happen within %d s",
-                  backend->scene->path, cue->line, cue->phrase.english, backend->patience_s);
+                  backend->scene->path, cue->line, cue->phrase.english, backend->timeout_s);
     }
     return false;
 }

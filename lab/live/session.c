@@ -5,8 +5,8 @@
 
 #include <unistd.h>
 
-#define CLASS_PATIENCE_S     10
-#define REHEARSAL_PATIENCE_S 60
+#define CLASS_TIMEOUT_S     10
+#define REHEARSAL_TIMEOUT_S 60
 
 /* "1-two-writers" for scenes/1-two-writers.scene, and "paxos" for free play. */
 static struct text name_of(const struct scene *scene)
@@ -45,17 +45,17 @@ static void choose_folder(struct session *session, struct run_options *options)
 bool session_start_scene(struct session *session, size_t index, void (*on_turn)(struct player *))
 {
     const struct session_arguments *arguments = &session->arguments;
-    int patience_s = arguments->plays ? REHEARSAL_PATIENCE_S : CLASS_PATIENCE_S;
+    int timeout_s = arguments->plays ? REHEARSAL_TIMEOUT_S : CLASS_TIMEOUT_S;
 
-    if (arguments->patience_s > 0) {
-        patience_s = (int)arguments->patience_s;
+    if (arguments->timeout_s > 0) {
+        timeout_s = (int)arguments->timeout_s;
     }
     session->index = index;
     session->player = (struct player){
         .backend = {.scene = &session->scenes.items[index],
                     .host = &session->host,
                     .options = session->options,
-                    .patience_s = patience_s},
+                    .timeout_s = timeout_s},
         .is_watched = !arguments->plays,
         .on_turn = on_turn,
     };

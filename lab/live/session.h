@@ -14,7 +14,7 @@ enum session_end { SESSION_DONE, SESSION_SCENE_FAILED, SESSION_CANNOT_PLAY, SESS
 struct session_arguments {
     bool plays, has_out, has_port;
     const char *save, *host, *public_url;
-    unsigned port, pause_s, patience_s;
+    unsigned port, pause_s, timeout_s;
 };
 
 struct session {

@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define CHAT_CLIENTS 3
-#define PATIENCE_S   "86400" /* the longest --timeout */
+#define CHAT_CLIENTS   3
+#define HOLD_TIMEOUT_S "86400" /* the longest --timeout */
 
 /* A client for one command that was typed during a hold. It waits for the answer, and then exits. */
-struct patient_client {
+struct waiting_client {
     struct child child;
-    struct patient_client *next;
+    struct waiting_client *next;
 };
 
 /* ---- opening and closing ---- */
@@ -126,7 +126,7 @@ void consoles_stop(struct consoles *consoles)
 {
     for (size_t i = 0; i < consoles->count; i++) {
         child_signal(&consoles->items[i].client, SIGKILL);
-        for (struct patient_client *client = consoles->items[i].patient_clients; client != NULL;
+        for (struct waiting_client *client = consoles->items[i].waiting_clients; client != NULL;
              client = client->next) {
             child_signal(&client->child, SIGKILL);
         }
@@ -142,9 +142,9 @@ void consoles_free(struct consoles *consoles)
             close(console->slave);
         }
         buffer_free(&console->unshown);
-        while (console->patient_clients != NULL) {
-            struct patient_client *client = console->patient_clients;
-            console->patient_clients = client->next;
+        while (console->waiting_clients != NULL) {
+            struct waiting_client *client = console->waiting_clients;
+            console->waiting_clients = client->next;
             free(client);
         }
     }
@@ -201,20 +201,20 @@ static int start_client(struct child *client, const struct console *console, str
     return code;
 }
 
-static void on_patient_client_exit(struct child *client)
+static void on_waiting_client_exit(struct child *client)
 {
     (void)client; /* it has printed its answer, and consoles_free frees it */
 }
 
-static int type_at_patient_client(struct console *console, struct group *group, struct text line,
+static int type_at_waiting_client(struct console *console, struct group *group, struct text line,
                                   struct error *error)
 {
-    struct patient_client *client = memory_new(sizeof *client);
+    struct waiting_client *client = memory_new(sizeof *client);
 
     *client =
-        (struct patient_client){.child.on_end = on_patient_client_exit, .next = console->patient_clients};
-    console->patient_clients = client;
-    if (start_client(&client->child, console, group, PATIENCE_S, error) != 0) {
+        (struct waiting_client){.child.on_end = on_waiting_client_exit, .next = console->waiting_clients};
+    console->waiting_clients = client;
+    if (start_client(&client->child, console, group, HOLD_TIMEOUT_S, error) != 0) {
         return error->code;
     }
     child_type(&client->child, line);
@@ -232,7 +232,7 @@ int console_type(struct console *console, struct group *group, struct text line,
         return error_set(error, ERROR_COMMAND, "%s is down: type restart %s", console->name, console->name);
     }
     if (is_client && !has_login && group->hold[0] != '\0') {
-        return type_at_patient_client(console, group, line, error);
+        return type_at_waiting_client(console, group, line, error);
     }
     if (is_client && !console->has_client) {
         if (start_client(&console->client, console, group, NULL, error) != 0) {

@@ -13,7 +13,7 @@ struct console {
     struct member *member; /* its node; NULL in Paxos and the chat */
     struct child client;   /* started by the first line */
     bool has_client;
-    struct patient_client *patient_clients; /* of the commands typed during a hold: a list, owned */
+    struct waiting_client *waiting_clients; /* of the commands typed during a hold: a list, owned */
     int master, slave;                      /* the pseudo-terminal that gets the answers; 0: not open */
     char terminal[64];
     struct buffer unshown; /* the start of an answer's line */

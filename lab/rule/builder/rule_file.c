@@ -114,12 +114,12 @@ static int open_folder(struct build *build, const char *folder, struct error *er
 static int write_script(const struct build *build, const char *path, struct error *error)
 {
     struct buffer script = {0};
-    int64_t patience_ms;
+    int64_t timeout_ms;
 
-    if (config_int(RULE_PATIENCE_VARIABLE, 1, INT32_MAX, RULE_PATIENCE_MS, &patience_ms, error) != 0) {
+    if (config_int(RULE_PATIENCE_VARIABLE, 1, INT32_MAX, RULE_PATIENCE_MS, &timeout_ms, error) != 0) {
         return ERROR_CONFIG;
     }
-    buffer_add_format(&script, "export %s=%d\n", RULE_ALARM_VARIABLE, (int)MAX(patience_ms / 1000 - 1, 1));
+    buffer_add_format(&script, "export %s=%d\n", RULE_ALARM_VARIABLE, (int)MAX(timeout_ms / 1000 - 1, 1));
     buffer_add_string(&script, "exec");
     for (size_t i = 0; i < build->recipe.start.count; i++) {
         buffer_add_char(&script, ' ');

@@ -6,16 +6,16 @@
 
 #include <sys/param.h>
 
-#define SERVERS      5
-#define ROUNDS       8
-#define RTT_MAX_MS   40
-#define SPREAD_MS    500
-#define DRIFT_PPM    2000
-#define BROKEN_MS    1000000 /* the error of a broken clock */
-#define START_MS     1e6     /* the true time at the start, when good clocks show about 0 */
-#define SLOW_MS      500.0   /* the delay of a slow message */
-#define PATIENCE_MS  5000    /* after this time the coordinator ends a round */
-#define PAUSE_MAX_MS 10000   /* between two rounds */
+#define SERVERS          5
+#define ROUNDS           8
+#define RTT_MAX_MS       40
+#define SPREAD_MS        500
+#define DRIFT_PPM        2000
+#define BROKEN_MS        1000000 /* the error of a broken clock */
+#define START_MS         1e6     /* the true time at the start, when good clocks show about 0 */
+#define SLOW_MS          500.0   /* the delay of a slow message */
+#define ROUND_TIMEOUT_MS 5000    /* after this time the coordinator ends a round */
+#define PAUSE_MAX_MS     10000   /* between two rounds */
 
 struct clock_world {
     struct random random;
@@ -125,7 +125,7 @@ void chat_clocks_run(uint64_t seed, enum chat_variant variant)
     for (unsigned round = 0; round < ROUNDS && !recorder.failed; round++) {
         double began_ms = world.now_ms;
         poll(&world);
-        if (!berkeley_finish(&world.berkeley, clock_of(&world, 1, world.now_ms + PATIENCE_MS),
+        if (!berkeley_finish(&world.berkeley, clock_of(&world, 1, world.now_ms + ROUND_TIMEOUT_MS),
                              &corrections)) {
             recorder_violation(CHAT_CLOCKS, _("a round of clock synchronization does not end"));
         }

@@ -120,7 +120,7 @@ static bool is_all_answered(void)
 
 static void await_answers(void)
 {
-    pass_time(PATIENCE, is_all_answered);
+    pass_time(STALL_TIMEOUT, is_all_answered);
     if (!is_all_answered()) {
         clients_fail_with_stall();
     }
@@ -223,7 +223,7 @@ static bool try_step(struct cluster_step step)
     } else if (step.kind == DO_RECEIVE && oldest_for(server) < world.packet_count) {
         receive(oldest_for(server));
     } else if (step.kind == DO_WAIT) {
-        pass_time(MIN(step.message * MS, PATIENCE), NULL);
+        pass_time(MIN(step.message * MS, STALL_TIMEOUT), NULL);
     } else if (step.kind == DO_AWAIT && !is_all_answered()) {
         await_answers();
     } else if (step.kind == DO_KILL && chat_may_kill()) {
@@ -271,7 +271,7 @@ static void begin(void)
     trace_hide_repetitions(true);
     trace_mute(true);
     start_dead_servers(NO_PROCESS);
-    pass_time(PATIENCE, has_primary);
+    pass_time(STALL_TIMEOUT, has_primary);
     pass_time(500 * MS, NULL);
     trace_mute(false);
     chat.settled_at_us = 0;
