@@ -351,7 +351,7 @@ static uint32_t find_latency_start(const struct drawn_run *run, const struct eve
     const struct history *history = run->history;
     const struct operation *operation = history_operation_of(history, delivery->command);
 
-    if (run->price.transport != TRANSPORT_CHAT) {
+    if (run->cost.transport != TRANSPORT_CHAT) {
         return history->commands[delivery->command].send_event;
     }
     return operation != NULL && history->processes[delivery->process].subscribes ? operation->invoke
@@ -386,14 +386,14 @@ static void add_all_latencies(const struct drawn_run *run, cJSON *out)
 /* ---- messages ---- */
 
 /* Adds a [title, count] for each row. The count is null if the logs lack it. */
-static void add_price_rows(cJSON *parent, const char *name, const struct price_row *rows, size_t count)
+static void add_cost_rows(cJSON *parent, const char *name, const struct cost_row *rows, size_t count)
 {
     cJSON *list = cJSON_AddArrayToObject(parent, name);
 
     for (size_t i = 0; i < count; i++) {
         cJSON *row = document_add(list, NULL, cJSON_CreateArray());
         document_add_text(row, NULL, text_of(_(rows[i].title)));
-        if (rows[i].messages == PRICE_UNLOGGED) {
+        if (rows[i].messages == COST_UNLOGGED) {
             document_add(row, NULL, cJSON_CreateNull());
         } else {
             document_add_int(row, NULL, rows[i].messages);
@@ -404,7 +404,7 @@ static void add_price_rows(cJSON *parent, const char *name, const struct price_r
 /* Only `receive` lines show whether a message arrived later after all, or twice. */
 static void add_faults(const struct drawn_run *run, cJSON *traffic)
 {
-    struct price_row rows[] = {{N_("lost for good by the simulated network")}, {N_("arrived a second time")}};
+    struct cost_row rows[] = {{N_("lost for good by the simulated network")}, {N_("arrived a second time")}};
     bool logs_receipts = false;
 
     for (size_t i = 0; i < run->history->event_count; i++) {
@@ -412,7 +412,7 @@ static void add_faults(const struct drawn_run *run, cJSON *traffic)
         rows[1].messages += run->drawn[i].repeated;
         logs_receipts |= run->history->events[i].kind == EVENT_RECEIVE;
     }
-    add_price_rows(traffic, "faults", rows, logs_receipts ? COUNT_OF(rows) : 0);
+    add_cost_rows(traffic, "faults", rows, logs_receipts ? COUNT_OF(rows) : 0);
 }
 
 static void add_traffic(const struct drawn_run *run, cJSON *out)
@@ -422,15 +422,15 @@ static void add_traffic(const struct drawn_run *run, cJSON *out)
                                              [TRANSPORT_BROKER] = "broker",
                                              [TRANSPORT_PAXOS] = "paxos",
                                              [TRANSPORT_CHAT] = "chat"};
-    const struct price *price = &run->price;
+    const struct run_cost *cost = &run->cost;
     cJSON *traffic = cJSON_AddObjectToObject(out, "traffic");
 
-    document_add_text(out, "transport", text_of(transports[price->transport]));
-    add_price_rows(traffic, "total", &(struct price_row){N_("logged between the members"), price->total}, 1);
-    add_price_rows(traffic, "members", price->members, price->member_count);
-    add_price_rows(traffic, "clients", price->clients, price->client_count);
+    document_add_text(out, "transport", text_of(transports[cost->transport]));
+    add_cost_rows(traffic, "total", &(struct cost_row){N_("logged between the members"), cost->total}, 1);
+    add_cost_rows(traffic, "members", cost->members, cost->member_count);
+    add_cost_rows(traffic, "clients", cost->clients, cost->client_count);
     add_faults(run, traffic);
-    cJSON_AddBoolToObject(traffic, "isPartial", price->is_partial);
+    cJSON_AddBoolToObject(traffic, "isPartial", cost->is_partial);
 }
 
 /* ---- the summary as a whole ---- */

@@ -175,7 +175,7 @@ void drawn_run_open(struct drawn_run *run, const struct report *report)
     uint32_t *arrivals = names_new_none(history->command_count);
     uint32_t *losses = names_new_none(history->command_count);
 
-    *run = (struct drawn_run){.report = report, .history = history, .price = price_of(history)};
+    *run = (struct drawn_run){.report = report, .history = history, .cost = run_cost_of(history)};
     run->order = history_sort_events(history);
     run->drawn = memory_new_zeroed(history->event_count, sizeof *run->drawn);
     run->columns = memory_new_zeroed(history->incarnation_count, sizeof *run->columns);
@@ -195,11 +195,11 @@ void drawn_run_open(struct drawn_run *run, const struct report *report)
     }
     free(arrivals);
     free(losses);
-    if (run->price.transport == TRANSPORT_PAXOS) {
+    if (run->cost.transport == TRANSPORT_PAXOS) {
         drawn_run_trace_paxos(run);
-    } else if (run->price.transport == TRANSPORT_CHAT && history->transfer_count > 0) {
+    } else if (run->cost.transport == TRANSPORT_CHAT && history->transfer_count > 0) {
         drawn_run_trace_chat(run);
-    } else if (run->price.transport != TRANSPORT_CHAT && has_added_messages(history)) {
+    } else if (run->cost.transport != TRANSPORT_CHAT && has_added_messages(history)) {
         trace_added_messages(run);
     }
     for (uint32_t i = 0; i < history->incarnation_count; i++) {

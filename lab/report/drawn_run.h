@@ -3,7 +3,7 @@
 #ifndef ORDEM_DRAWN_RUN_H
 #define ORDEM_DRAWN_RUN_H
 
-#include "lab/judge/price.h"
+#include "lab/judge/run_cost.h"
 #include "lab/report/report.h"
 
 #define BLOCK_EVENTS 32768
@@ -44,7 +44,7 @@ struct short_number {
 struct drawn_run {
     const struct report *report;
     const struct history *history;
-    struct price price;
+    struct run_cost cost;
     struct drawn_event *drawn;           /* indexed by event; owned */
     uint32_t *order;                     /* events in the order of time; owned */
     struct order_column *columns;        /* indexed by incarnation; owned */

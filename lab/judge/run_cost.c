@@ -1,27 +1,27 @@
-#include "lab/judge/price.h"
+#include "lab/judge/run_cost.h"
 
 #include "common/base/words.h"
 #include "lab/plan/part_plan.h"
 
 #include <assert.h>
 
-static void add_member_row(struct price *price, const char *title, int64_t messages)
+static void add_member_row(struct run_cost *cost, const char *title, int64_t messages)
 {
-    assert(price->member_count < PRICE_ROWS_MAX);
-    price->members[price->member_count++] = (struct price_row){title, messages};
-    if (messages == PRICE_UNLOGGED) {
-        price->total = PRICE_UNLOGGED;
-    } else if (price->total != PRICE_UNLOGGED) {
-        price->total += messages;
+    assert(cost->member_count < COST_ROWS_MAX);
+    cost->members[cost->member_count++] = (struct cost_row){title, messages};
+    if (messages == COST_UNLOGGED) {
+        cost->total = COST_UNLOGGED;
+    } else if (cost->total != COST_UNLOGGED) {
+        cost->total += messages;
     }
 }
 
 /* Adds the row, unless the run has no such messages. */
-static void add_client_row(struct price *price, const char *title, int64_t messages)
+static void add_client_row(struct run_cost *cost, const char *title, int64_t messages)
 {
-    assert(price->client_count < PRICE_ROWS_MAX);
+    assert(cost->client_count < COST_ROWS_MAX);
     if (messages > 0) {
-        price->clients[price->client_count++] = (struct price_row){title, messages};
+        cost->clients[cost->client_count++] = (struct cost_row){title, messages};
     }
 }
 
@@ -40,41 +40,40 @@ static int64_t count_lines(const struct history *history, enum process_role role
     return count;
 }
 
-/* Returns PRICE_UNLOGGED instead of 0, because nodes log `receive` only at the level debug. */
+/* Returns COST_UNLOGGED instead of 0, because nodes log `receive` only at the level debug. */
 static int64_t count_receipts(const struct history *history, enum process_role role)
 {
     int64_t count = count_lines(history, role, EVENT_RECEIVE);
 
-    return count > 0 ? count : PRICE_UNLOGGED;
+    return count > 0 ? count : COST_UNLOGGED;
 }
 
 static void count_with_broker(const struct history *history, const struct part_plan *plan,
-                              struct price *price)
+                              struct run_cost *cost)
 {
     bool has_leader = plan->first_takes_sets;
 
-    add_member_row(price, has_leader ? N_("from the leader to RabbitMQ") : N_("from the nodes to RabbitMQ"),
+    add_member_row(cost, has_leader ? N_("from the leader to RabbitMQ") : N_("from the nodes to RabbitMQ"),
                    count_lines(history, ROLE_REPLICA, EVENT_SEND));
     if ((plan->abilities & HAS_SEQUENCER) != 0) {
         int64_t sent = count_lines(history, ROLE_AUXILIARY, EVENT_SEND);
-        add_member_row(price, N_("from RabbitMQ to the sequencer"), count_receipts(history, ROLE_AUXILIARY));
-        add_member_row(price, N_("from the sequencer to RabbitMQ"), sent > 0 ? sent : PRICE_UNLOGGED);
+        add_member_row(cost, N_("from RabbitMQ to the sequencer"), count_receipts(history, ROLE_AUXILIARY));
+        add_member_row(cost, N_("from the sequencer to RabbitMQ"), sent > 0 ? sent : COST_UNLOGGED);
     }
-    add_member_row(price,
-                   has_leader ? N_("from RabbitMQ to the followers") : N_("from RabbitMQ to the nodes"),
+    add_member_row(cost, has_leader ? N_("from RabbitMQ to the followers") : N_("from RabbitMQ to the nodes"),
                    count_receipts(history, ROLE_REPLICA));
 }
 
-static void count_direct(const struct history *history, struct price *price)
+static void count_direct(const struct history *history, struct run_cost *cost)
 {
-    add_member_row(price, N_("received by the nodes"), count_receipts(history, ROLE_REPLICA));
+    add_member_row(cost, N_("received by the nodes"), count_receipts(history, ROLE_REPLICA));
     if (count_lines(history, ROLE_AUXILIARY, EVENT_RECEIVE) > 0) {
-        add_member_row(price, N_("received by other processes"), count_receipts(history, ROLE_AUXILIARY));
+        add_member_row(cost, N_("received by other processes"), count_receipts(history, ROLE_AUXILIARY));
     }
 }
 
 /* Adds rows for the messages without a command that a student's rule sends, such as acknowledgements. */
-static void count_rule_messages(const struct history *history, struct price *price)
+static void count_rule_messages(const struct history *history, struct run_cost *cost)
 {
     int64_t sent = count_lines(history, ROLE_REPLICA, EVENT_RULE_SEND) +
                    count_lines(history, ROLE_AUXILIARY, EVENT_RULE_SEND);
@@ -84,16 +83,16 @@ static void count_rule_messages(const struct history *history, struct price *pri
     if (sent + received == 0) {
         return;
     }
-    if (price->transport == TRANSPORT_BROKER) {
-        add_member_row(price, N_("the rule's own messages, to RabbitMQ"), sent);
+    if (cost->transport == TRANSPORT_BROKER) {
+        add_member_row(cost, N_("the rule's own messages, to RabbitMQ"), sent);
     }
-    add_member_row(price, N_("the rule's own messages, received by the nodes"),
-                   received > 0 ? received : PRICE_UNLOGGED);
+    add_member_row(cost, N_("the rule's own messages, received by the nodes"),
+                   received > 0 ? received : COST_UNLOGGED);
 }
 
 /* ---- a process of Paxos logs one count, when it stops ---- */
 
-static int64_t sum_counts(const struct history *history, const char *role, struct price *price)
+static int64_t sum_counts(const struct history *history, const char *role, struct run_cost *cost)
 {
     int64_t sum = 0;
     bool is_logged = false;
@@ -103,29 +102,28 @@ static int64_t sum_counts(const struct history *history, const char *role, struc
         if (process->role_name != NAMES_NONE && text_is(history_text(history, process->role_name), role)) {
             sum += (int64_t)process->counted_messages;
             is_logged |= process->counts_logged > 0;
-            price->is_partial |= process->counts_logged < process->starts;
+            cost->is_partial |= process->counts_logged < process->starts;
         }
     }
-    return is_logged ? sum : PRICE_UNLOGGED;
+    return is_logged ? sum : COST_UNLOGGED;
 }
 
-static void count_paxos(const struct history *history, struct price *price)
+static void count_paxos(const struct history *history, struct run_cost *cost)
 {
-    add_member_row(price, N_("the proposers' calls, and their answers"),
-                   sum_counts(history, "proposer", price));
-    add_member_row(price, N_("the acceptors' calls, and their answers"),
-                   sum_counts(history, "acceptor", price));
-    add_member_row(price, N_("the learners' calls, and their answers"),
-                   sum_counts(history, "learner", price));
-    int64_t of_stores = sum_counts(history, "store", price);
+    add_member_row(cost, N_("the proposers' calls, and their answers"),
+                   sum_counts(history, "proposer", cost));
+    add_member_row(cost, N_("the acceptors' calls, and their answers"),
+                   sum_counts(history, "acceptor", cost));
+    add_member_row(cost, N_("the learners' calls, and their answers"), sum_counts(history, "learner", cost));
+    int64_t of_stores = sum_counts(history, "store", cost);
     if (of_stores > 0) {
-        add_member_row(price, N_("the stores' calls, and their answers"), of_stores);
+        add_member_row(cost, N_("the stores' calls, and their answers"), of_stores);
     }
 }
 
 /* ---- the chat logs each message that is not periodic, at its sender and at its receiver ---- */
 
-static void count_chat(const struct history *history, struct price *price)
+static void count_chat(const struct history *history, struct run_cost *cost)
 {
     int64_t between_servers = 0;
     int64_t of_clients = 0;
@@ -146,9 +144,9 @@ static void count_chat(const struct history *history, struct price *price)
             between_servers += history->processes[sender].is_server;
         }
     }
-    add_member_row(price, N_("from server to server"), is_logged ? between_servers : PRICE_UNLOGGED);
-    add_client_row(price, N_("clients' requests and their answers"), of_clients);
-    add_client_row(price, N_("posts that reached a subscriber"), publications);
+    add_member_row(cost, N_("from server to server"), is_logged ? between_servers : COST_UNLOGGED);
+    add_client_row(cost, N_("clients' requests and their answers"), of_clients);
+    add_client_row(cost, N_("posts that reached a subscriber"), publications);
 }
 
 /* ---- any run ---- */
@@ -193,23 +191,23 @@ static int64_t count_requests_and_answers(const struct history *history)
     return count;
 }
 
-struct price price_of(const struct history *history)
+struct run_cost run_cost_of(const struct history *history)
 {
     const struct part_plan *plan = find_plan(history);
-    struct price price = {.transport = transport_of(plan)};
+    struct run_cost cost = {.transport = transport_of(plan)};
 
-    if (price.transport == TRANSPORT_CHAT) {
-        count_chat(history, &price);
-        return price;
+    if (cost.transport == TRANSPORT_CHAT) {
+        count_chat(history, &cost);
+        return cost;
     }
-    if (price.transport == TRANSPORT_PAXOS) {
-        count_paxos(history, &price);
+    if (cost.transport == TRANSPORT_PAXOS) {
+        count_paxos(history, &cost);
     } else if (plan != NULL && plan->has_broker) {
-        count_with_broker(history, plan, &price);
+        count_with_broker(history, plan, &cost);
     } else {
-        count_direct(history, &price);
+        count_direct(history, &cost);
     }
-    count_rule_messages(history, &price);
-    add_client_row(&price, N_("clients' requests and their answers"), count_requests_and_answers(history));
-    return price;
+    count_rule_messages(history, &cost);
+    add_client_row(&cost, N_("clients' requests and their answers"), count_requests_and_answers(history));
+    return cost;
 }
