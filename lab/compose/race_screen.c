@@ -17,7 +17,7 @@
 struct screen {
     struct page page;
     const struct containers *group;
-    const struct tally *tally;
+    const struct tracker *tracker;
     const struct history *history; /* of the race alone */
 };
 
@@ -51,24 +51,25 @@ void race_screen_begin(const struct part_plan *plan)
 
 /* ---- the replicas, side by side ---- */
 
-static void print_replicas(const struct screen *screen,
-                           void (*fill)(struct column *, const struct screen *, const struct tally_replica *))
+static void print_replicas(const struct screen *screen, void (*fill)(struct column *, const struct screen *,
+                                                                     const struct tracked_replica *))
 {
-    const struct tally *tally = screen->tally;
+    const struct tracker *tracker = screen->tracker;
     struct column columns[RACE_REPLICAS_MAX];
 
-    for (size_t i = 0; i < tally->replica_count; i++) {
-        size_t room = COLUMNS / tally->replica_count - strlen(GAP);
+    for (size_t i = 0; i < tracker->replica_count; i++) {
+        size_t room = COLUMNS / tracker->replica_count - strlen(GAP);
         columns[i] = (struct column){.margin = GAP, .width = MIN(REPLICA_WIDTH, room)};
-        fill(&columns[i], screen, &tally->replicas[i]);
+        fill(&columns[i], screen, &tracker->replicas[i]);
         if (columns[i].count == 0) {
             column_add(&columns[i], STYLE_FAINT, text_of(_("(nothing)")));
         }
     }
-    columns_print(&screen->page, columns, tally->replica_count);
+    columns_print(&screen->page, columns, tracker->replica_count);
 }
 
-static void add_name(struct column *column, const struct screen *screen, const struct tally_replica *replica)
+static void add_name(struct column *column, const struct screen *screen,
+                     const struct tracked_replica *replica)
 {
     const char *leader = readiness_leader(&screen->group->readiness);
     bool is_primary =
@@ -83,31 +84,33 @@ static void add_steps(struct column *column, const struct history *history, cons
     column_add_steps(column, history, names_find(&history->process_names, text_of(name)), key);
 }
 
-static void add_race(struct column *column, const struct screen *screen, const struct tally_replica *replica)
+static void add_race(struct column *column, const struct screen *screen,
+                     const struct tracked_replica *replica)
 {
-    add_steps(column, screen->history, replica->name, screen->tally->sets[WRITE_FIRST].key);
+    add_steps(column, screen->history, replica->name, screen->tracker->sets[WRITE_FIRST].key);
 }
 
 static void add_third_write(struct column *column, const struct screen *screen,
-                            const struct tally_replica *replica)
+                            const struct tracked_replica *replica)
 {
-    add_steps(column, screen->history, replica->name, screen->tally->sets[WRITE_THIRD].key);
+    add_steps(column, screen->history, replica->name, screen->tracker->sets[WRITE_THIRD].key);
 }
 
 static void add_winner(struct column *column, const struct screen *screen,
-                       const struct tally_replica *replica)
+                       const struct tracked_replica *replica)
 {
-    const char *value = tally_winner(screen->tally, replica);
+    const char *value = tracker_winner(screen->tracker, replica);
 
     column_add(column, STYLE_STRONG,
                text_of(value != NULL ? STRING_OF(_("k1 is %s"), value) : _("k1 is unchanged")));
 }
 
-static void add_posts(struct column *column, const struct screen *screen, const struct tally_replica *replica)
+static void add_posts(struct column *column, const struct screen *screen,
+                      const struct tracked_replica *replica)
 {
     for (size_t i = 0; i < replica->count; i++) {
         column_add(column, STYLE_PLAIN,
-                   text_of(STRING_OF(_("store post %s"), screen->tally->sets[replica->order[i]].value)));
+                   text_of(STRING_OF(_("store post %s"), screen->tracker->sets[replica->order[i]].value)));
     }
 }
 
@@ -121,7 +124,7 @@ static void print_caption(const struct screen *screen, enum run_experiment exper
     enum outcome outcome = finding == FINDING_AGREE ? OUTCOME_HOLDS : OUTCOME_UNKNOWN;
     struct buffer words = {0};
 
-    captions_add_finding(&words, captions, finding, tally_last_replica(screen->tally)->name);
+    captions_add_finding(&words, captions, finding, tracker_last_replica(screen->tracker)->name);
     if (finding == captions->failing) {
         outcome = OUTCOME_VIOLATED;
     }
@@ -135,16 +138,16 @@ static void print_caption(const struct screen *screen, enum run_experiment exper
 static void print_finding_of_race(const struct screen *screen)
 {
     const struct page *page = &screen->page;
-    const struct tally *tally = screen->tally;
+    const struct tracker *tracker = screen->tracker;
 
-    if (!tally_has_arrived(tally, WRITE_FIRST) || !tally_has_arrived(tally, WRITE_SECOND)) {
+    if (!tracker_has_arrived(tracker, WRITE_FIRST) || !tracker_has_arrived(tracker, WRITE_SECOND)) {
         print_caption(screen, EXPERIMENT_RACE, FINDING_UNDELIVERED);
-    } else if (tally_has_diverged(tally)) {
+    } else if (tracker_has_diverged(tracker)) {
         print_caption(screen, EXPERIMENT_RACE, FINDING_DIFFER);
-    } else if (tally->is_shared) {
+    } else if (tracker->is_shared) {
         print_finding(page, OUTCOME_HOLDS,
                       _("the leader stored both posts on the volume that the servers share"));
-    } else if (tally->replica_count == 1) {
+    } else if (tracker->replica_count == 1) {
         print_finding(page, OUTCOME_UNKNOWN,
                       _("only one replica is running, so there is nothing to compare"));
     } else if (part_is_chat(screen->group->plan)) {
@@ -158,8 +161,8 @@ static void print_finding_of_race(const struct screen *screen)
 
 static void print_heading_of_race(const struct screen *screen)
 {
-    const struct race_set *sets = screen->tally->sets;
-    const char *last = tally_last_replica(screen->tally)->name;
+    const struct race_set *sets = screen->tracker->sets;
+    const char *last = tracker_last_replica(screen->tracker)->name;
     struct buffer heading = {0};
 
     if (screen->group->race.was_reversed) {
@@ -199,7 +202,7 @@ static void print_heading_of_third_write(const struct screen *screen)
 
     if (group->experiment != EXPERIMENT_CRASH) {
         captions_add_heading(&heading, &experiment_captions[group->experiment],
-                             screen->tally->sets[WRITE_THIRD], tally_last_replica(screen->tally)->name);
+                             screen->tracker->sets[WRITE_THIRD], tracker_last_replica(screen->tracker)->name);
     } else if (group->new_leader != NULL) {
         buffer_add_format(&heading,
                           _("Then a partition isolates the leader, %s, until a majority elects %s "
@@ -225,9 +228,10 @@ static void print_third_write(const struct screen *screen)
         return;
     }
     print_replicas(screen, add_third_write);
-    if (group->experiment == EXPERIMENT_LOSS && !tally_last_replica(screen->tally)->has_lost[WRITE_THIRD]) {
+    if (group->experiment == EXPERIMENT_LOSS &&
+        !tracker_last_replica(screen->tracker)->has_lost[WRITE_THIRD]) {
         print_finding(page, OUTCOME_UNKNOWN, _("the lab could not stage this loss"));
-    } else if (tally_has_arrived(screen->tally, WRITE_THIRD)) {
+    } else if (tracker_has_arrived(screen->tracker, WRITE_THIRD)) {
         print_caption(screen, group->experiment, FINDING_AGREE);
     } else {
         print_caption(screen, group->experiment, group->was_refused ? FINDING_REFUSED : FINDING_UNDELIVERED);
@@ -268,7 +272,7 @@ enum race_outcome race_screen_end(const struct containers *group, const struct r
 {
     const struct screen screen = {.page = open_page(),
                                   .group = group,
-                                  .tally = &group->race.tally,
+                                  .tracker = &group->race.tracker,
                                   .history = &report->history};
     const struct page *page = &screen.page;
     enum guarantee broken = part_broken_promise(group->plan, &report->judgement, GUARANTEE_COUNT);
@@ -290,11 +294,11 @@ enum race_outcome race_screen_end(const struct containers *group, const struct r
     fputc('\n', page->out);
     if (missing > 0) {
         race_screen_warn(STRING_OF(_("%u of %u writes did not reach all replicas."), missing,
-                                   tally_count_sent(&group->race.tally)));
+                                   tracker_count_sent(&group->race.tracker)));
         return RACE_CANNOT_TELL;
     }
-    return group->plan->agrees && tally_has_diverged(&group->race.tally) ? RACE_NOT_AS_PROMISED
-                                                                         : RACE_AS_PROMISED;
+    return group->plan->agrees && tracker_has_diverged(&group->race.tracker) ? RACE_NOT_AS_PROMISED
+                                                                             : RACE_AS_PROMISED;
 }
 
 void race_screen_warn(const char *sentence)

@@ -4,7 +4,7 @@
 #define ORDEM_WRITER_H
 
 #include "lab/plan/part_plan.h"
-#include "lab/race/tally.h"
+#include "lab/race/tracker.h"
 #include "lab/run/child.h"
 
 struct writer_options {

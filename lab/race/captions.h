@@ -5,7 +5,7 @@
 
 #include "lab/history/history.h"
 #include "lab/plan/run_options.h"
-#include "lab/race/tally.h"
+#include "lab/race/tracker.h"
 
 /* Whether the replicas applied the racing writes, or the third one, and whether they converged. */
 enum finding {

@@ -5,16 +5,16 @@
 
 static void start_write(struct race *race, enum race_write write)
 {
-    race->tally.is_sent[write] = true;
+    race->tracker.is_sent[write] = true;
     race->group->start_write(race, write);
 }
 
 /* Lets a write reach a replica, unless that is the leader, which has it already. */
-static bool pass_write(struct race *race, const struct tally_replica *replica, enum race_write write)
+static bool pass_write(struct race *race, const struct tracked_replica *replica, enum race_write write)
 {
     bool is_leader = race->leader != NULL && strcmp(replica->name, race->leader) == 0;
 
-    return is_leader || race_pass_write(race, replica, race->tally.sets[write]);
+    return is_leader || race_pass_write(race, replica, race->tracker.sets[write]);
 }
 
 /* ---- two racing writes ---- */
@@ -24,19 +24,19 @@ static bool pass_write(struct race *race, const struct tally_replica *replica, e
  * is in all queues and cannot be overtaken. */
 static bool start_two_writes(struct race *race)
 {
-    const struct tally_replica *last = tally_last_replica(&race->tally);
+    const struct tracked_replica *last = tracker_last_replica(&race->tracker);
 
     start_write(race, WRITE_FIRST);
-    bool may_arrive = !race->plan->agrees || race_await_held(race, last, race->tally.sets[WRITE_FIRST]);
+    bool may_arrive = !race->plan->agrees || race_await_held(race, last, race->tracker.sets[WRITE_FIRST]);
     start_write(race, WRITE_SECOND);
     return may_arrive && race_await_answers(race);
 }
 
 static bool release_in_two_orders(struct race *race)
 {
-    const struct tally_replica *last = tally_last_replica(&race->tally);
+    const struct tracked_replica *last = tracker_last_replica(&race->tracker);
 
-    for (const struct tally_replica *replica = race->tally.replicas; replica < last; replica++) {
+    for (const struct tracked_replica *replica = race->tracker.replicas; replica < last; replica++) {
         if (!pass_write(race, replica, WRITE_FIRST) || !pass_write(race, replica, WRITE_SECOND)) {
             return false;
         }
@@ -46,7 +46,7 @@ static bool release_in_two_orders(struct race *race)
 
 bool script_race_with_holds(struct race *race)
 {
-    const struct race_set *sets = race->tally.sets;
+    const struct race_set *sets = race->tracker.sets;
     struct faults_file holding = race_holding;
 
     if (race->plan->write_kind != NULL) {
@@ -59,7 +59,7 @@ bool script_race_with_holds(struct race *race)
     /* A rule may wait for a token, or send a write to a single node. The lab cannot know its messages, so it
      * only delays one write at each replica, and lets all other messages flow. */
     if (!race->was_reversed && race->is_indirect) {
-        race_swap_writes(race, tally_last_replica(&race->tally), sets[WRITE_FIRST].value,
+        race_swap_writes(race, tracker_last_replica(&race->tracker), sets[WRITE_FIRST].value,
                          sets[WRITE_SECOND].value);
         race->was_reversed = true;
     }
@@ -68,7 +68,7 @@ bool script_race_with_holds(struct race *race)
     }
     race_await_writes(race, race->step_ms);
     /* A typed write gets no answer. Only its arrival shows that there was a race. */
-    return !race->plan->is_short || tally_last_replica(&race->tally)->steps > 0;
+    return !race->plan->is_short || tracker_last_replica(&race->tracker)->steps > 0;
 }
 
 void script_race_freely(struct race *race)
@@ -84,13 +84,13 @@ void script_race_freely(struct race *race)
  * decides what a lost packet means: a datagram is gone, and a stream sends it again. */
 
 /* True if, with this seed, the sender's next message is lost only on its way to the last replica. */
-static bool loses_only_at_last(const struct tally *tally, const char *sender, unsigned seed)
+static bool loses_only_at_last(const struct tracker *tracker, const char *sender, unsigned seed)
 {
     const struct fault_settings settings = {.loss = LOSS, .seed = seed};
-    const struct tally_replica *last = tally_last_replica(tally);
+    const struct tracked_replica *last = tracker_last_replica(tracker);
     struct faults faults;
 
-    for (const struct tally_replica *replica = tally->replicas; replica <= last; replica++) {
+    for (const struct tracked_replica *replica = tracker->replicas; replica <= last; replica++) {
         faults_init(&faults, &settings, text_of(replica->name));
         if (faults_plan(&faults, text_of(sender)).lost != (replica == last)) {
             return false;
@@ -109,7 +109,7 @@ static bool lose_next_message(struct race *race, const char *sender)
     lossy.loss = LOSS;
     do {
         lossy.seed++;
-    } while (lossy.seed < SEEDS_MAX && !loses_only_at_last(&race->tally, sender, lossy.seed));
+    } while (lossy.seed < SEEDS_MAX && !loses_only_at_last(&race->tracker, sender, lossy.seed));
     if (!race_change_network(race, lossy)) {
         return false;
     }
@@ -121,8 +121,8 @@ static bool lose_next_message(struct race *race, const char *sender)
  * user's rule, which may send any messages. */
 static bool lose_held_message(struct race *race)
 {
-    const struct tally_replica *last = tally_last_replica(&race->tally);
-    const struct race_set third = race->tally.sets[WRITE_THIRD];
+    const struct tracked_replica *last = tracker_last_replica(&race->tracker);
+    const struct race_set third = race->tracker.sets[WRITE_THIRD];
     struct faults_file lossy = race_holding;
 
     if (!race_change_network(race, race_holding)) {
@@ -132,7 +132,7 @@ static bool lose_held_message(struct race *race)
     if (race->is_indirect) {
         race_let_flow(race, last, third.value, NULL);
     }
-    for (const struct tally_replica *replica = race->tally.replicas; !race->is_indirect && replica < last;
+    for (const struct tracked_replica *replica = race->tracker.replicas; !race->is_indirect && replica < last;
          replica++) {
         if (!pass_write(race, replica, WRITE_THIRD)) {
             return false;

@@ -17,7 +17,7 @@ void race_add_member(struct race *race, const char *name)
 
 void race_free(struct race *race)
 {
-    tally_free(&race->tally);
+    tracker_free(&race->tracker);
     held_list_free(&race->held);
     free(race->members);
 }
@@ -54,7 +54,7 @@ void race_read_log_line(struct race *race, const struct json_object *line)
     }
     observe_rule(race, line);
     held_list_read(&race->held, line);
-    tally_add(&race->tally, line);
+    tracker_add(&race->tracker, line);
 }
 
 /* ---- waiting ---- */
@@ -100,9 +100,9 @@ bool race_await_answers(struct race *race)
 bool race_await_writes(struct race *race, uint64_t limit_ms)
 {
     race_begin_step(race, limit_ms);
-    while (!tally_is_final(&race->tally) && race_turn(race)) {
+    while (!tracker_is_final(&race->tracker) && race_turn(race)) {
     }
-    return tally_is_final(&race->tally);
+    return tracker_is_final(&race->tracker);
 }
 
 /* ---- the network ---- */
@@ -135,7 +135,7 @@ bool race_change_network(struct race *race, struct faults_file network)
     return race_all_are_aware(race);
 }
 
-bool race_await_held(struct race *race, const struct tally_replica *replica, struct race_set set)
+bool race_await_held(struct race *race, const struct tracked_replica *replica, struct race_set set)
 {
     race_begin_step(race, race->step_ms);
     while (held_list_count(&race->held, replica->name, set.key, set.value) < race->copies) {
@@ -148,7 +148,7 @@ bool race_await_held(struct race *race, const struct tally_replica *replica, str
 
 /* In Parte 4 and Paxos the leader sends all writes, so this one must overtake the earlier ones of its
  * sender. */
-bool race_pass_write(struct race *race, const struct tally_replica *replica, struct race_set set)
+bool race_pass_write(struct race *race, const struct tracked_replica *replica, struct race_set set)
 {
     if (!race_await_held(race, replica, set)) {
         return false;
@@ -167,15 +167,15 @@ bool race_pass_write(struct race *race, const struct tally_replica *replica, str
     return true;
 }
 
-void race_let_flow(struct race *race, const struct tally_replica *there, const char *late_there,
+void race_let_flow(struct race *race, const struct tracked_replica *there, const char *late_there,
                    const char *late_elsewhere)
 {
-    const struct tally_replica *last = tally_last_replica(&race->tally);
+    const struct tracked_replica *last = tracker_last_replica(&race->tracker);
     double news_ms = 0;
 
     race_begin_step(race, race->step_ms);
     while (race->stopwatch.counted_ms < MIN(news_ms + RACE_SILENCE_MS, RACE_FLOW_MS) && race_turn(race)) {
-        for (const struct tally_replica *replica = race->tally.replicas; replica <= last; replica++) {
+        for (const struct tracked_replica *replica = race->tracker.replicas; replica <= last; replica++) {
             held_list_release_others(&race->held, replica->name,
                                      replica == there ? late_there : late_elsewhere);
         }
@@ -185,7 +185,7 @@ void race_let_flow(struct race *race, const struct tally_replica *there, const c
     }
 }
 
-void race_swap_writes(struct race *race, const struct tally_replica *there, const char *first,
+void race_swap_writes(struct race *race, const struct tracked_replica *there, const char *first,
                       const char *second)
 {
     race_let_flow(race, there, first, second);

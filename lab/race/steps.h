@@ -10,7 +10,7 @@
 #include "lab/plan/part_plan.h"
 #include "lab/plan/stopwatch.h"
 #include "lab/race/held.h"
-#include "lab/race/tally.h"
+#include "lab/race/tracker.h"
 
 #define RACE_STEP_MS    10000 /* the longest wait for a step, on a machine that is not slow */
 #define RACE_IN_VAIN_MS 2000  /* the wait for a write that the group is not expected to deliver */
@@ -28,7 +28,7 @@ struct race_group {
     /* Writes `network` into the faults file. */
     void (*write_faults)(struct race *);
 
-    /* Lets a client send this write of the tally. It does not wait for the answer. */
+    /* Lets a client send this write of the tracker. It does not wait for the answer. */
     void (*start_write)(struct race *, enum race_write);
 
     /* True while a client waits for an answer that must come. */
@@ -38,11 +38,11 @@ struct race_group {
     bool (*remove_leader)(struct race *);
 };
 
-/* Initialise with zeros. The owner sets the first fields, and adds the members and the tally's replicas. */
+/* Initialise with zeros. The owner sets the first fields, and adds the members and the tracker's replicas. */
 struct race {
     const struct race_group *group;
     const struct part_plan *plan;
-    struct tally tally;
+    struct tracker tracker;
     const char *leader; /* the replica that sends all writes, and so receives none; or NULL */
     unsigned copies;    /* of a write that a replica receives: a learner gets one from each acceptor */
     bool has_own_rule;  /* the nodes may run any algorithm; their logs can also show that */
@@ -94,7 +94,7 @@ bool race_turn(struct race *race);
 
 bool race_await_answers(struct race *race);
 
-/* Waits until the tally is final. */
+/* Waits until the tracker is final. */
 bool race_await_writes(struct race *race, uint64_t limit_ms);
 
 /* ---- the network ---- */
@@ -107,18 +107,18 @@ void race_expect_change(struct race *race);
 bool race_all_are_aware(const struct race *race);
 
 /* Waits until a write is in transit to a replica. */
-bool race_await_held(struct race *race, const struct tally_replica *replica, struct race_set set);
+bool race_await_held(struct race *race, const struct tracked_replica *replica, struct race_set set);
 
 /* Lets a write reach a replica, and waits until the replica has handled it. */
-bool race_pass_write(struct race *race, const struct tally_replica *replica, struct race_set set);
+bool race_pass_write(struct race *race, const struct tracked_replica *replica, struct race_set set);
 
 /* Releases messages until none is left, apart from one write at each replica. That is the write of the value
  * `late_there` at the replica `there`, and that of `late_elsewhere` at the others. Either may be NULL. */
-void race_let_flow(struct race *race, const struct tally_replica *there, const char *late_there,
+void race_let_flow(struct race *race, const struct tracked_replica *there, const char *late_there,
                    const char *late_elsewhere);
 
 /* Lets the replica `there` get two values in the opposite order of all others, as far as the rule allows. */
-void race_swap_writes(struct race *race, const struct tally_replica *there, const char *first,
+void race_swap_writes(struct race *race, const struct tracked_replica *there, const char *first,
                       const char *second);
 
 #endif

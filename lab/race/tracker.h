@@ -1,6 +1,6 @@
 /* The writes of a race, and the order in which each replica applied them, according to the logs. */
-#ifndef ORDEM_TALLY_H
-#define ORDEM_TALLY_H
+#ifndef ORDEM_TRACKER_H
+#define ORDEM_TRACKER_H
 
 #include "common/json/json.h"
 
@@ -12,7 +12,7 @@ struct race_set {
     const char *key, *value;
 };
 
-struct tally_replica {
+struct tracked_replica {
     const char *name;
     bool has_applied[RACE_WRITES];
     bool has_discarded[RACE_WRITES]; /* its rule has refused that write */
@@ -23,9 +23,9 @@ struct tally_replica {
 };
 
 /* Initialise with zeros, set `sets`, and add the replicas. */
-struct tally {
-    const struct race_set *sets;    /* one for each write */
-    struct tally_replica *replicas; /* owned */
+struct tracker {
+    const struct race_set *sets;      /* one for each write */
+    struct tracked_replica *replicas; /* owned */
     size_t replica_count, replica_capacity;
     bool is_shared; /* the servers have one copy of the data, which is replicas[0] */
     bool is_sent[RACE_WRITES];
@@ -33,32 +33,32 @@ struct tally {
     int64_t seq[RACE_WRITES]; /* the place in the total order; 0 if unknown */
 };
 
-/* `name` must outlive the tally. */
-void tally_add_replica(struct tally *tally, const char *name);
+/* `name` must outlive the tracker. */
+void tracker_add_replica(struct tracker *tracker, const char *name);
 
 /* Counts a log line. */
-void tally_add(struct tally *tally, const struct json_object *line);
+void tracker_add(struct tracker *tracker, const struct json_object *line);
 
 /* The number of writes that were sent. */
-unsigned tally_count_sent(const struct tally *tally);
+unsigned tracker_count_sent(const struct tracker *tracker);
 
 /* True if all replicas have applied the write. */
-bool tally_has_arrived(const struct tally *tally, enum race_write write);
+bool tracker_has_arrived(const struct tracker *tracker, enum race_write write);
 
 /* True if each replica has applied or discarded each write that was sent. */
-bool tally_is_final(const struct tally *tally);
+bool tracker_is_final(const struct tracker *tracker);
 
 /* The value of the racing write that a replica applied last, or NULL. */
-const char *tally_winner(const struct tally *tally, const struct tally_replica *replica);
+const char *tracker_winner(const struct tracker *tracker, const struct tracked_replica *replica);
 
 /* True if all replicas have applied both racing writes, and end with different values. */
-bool tally_has_diverged(const struct tally *tally);
+bool tracker_has_diverged(const struct tracker *tracker);
 
-static inline const struct tally_replica *tally_last_replica(const struct tally *tally)
+static inline const struct tracked_replica *tracker_last_replica(const struct tracker *tracker)
 {
-    return &tally->replicas[tally->replica_count - 1];
+    return &tracker->replicas[tracker->replica_count - 1];
 }
 
-void tally_free(struct tally *tally);
+void tracker_free(struct tracker *tracker);
 
 #endif
