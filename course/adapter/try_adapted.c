@@ -69,25 +69,25 @@ static int first_level(const struct evaluation *evaluation, int guarantee)
 }
 
 /* Challenges do not count. */
-static struct try_tally tally_of(const struct evaluation *evaluation, int guarantee)
+static struct try_counts counts_of(const struct evaluation *evaluation, int guarantee)
 {
     const struct exercise *exercise = evaluation->harness.exercise;
-    struct try_tally tally = {0};
+    struct try_counts counts = {0};
 
     for (int level = 0; level < exercise->level_count; level++) {
         const struct level_result *result = &evaluation->levels[level];
         uint64_t judged = exercise->guarantees[guarantee].is_progress ? result->calm_runs : result->runs;
         if (!exercise->levels[level].is_challenge) {
-            tally.broken += result->counterexamples[guarantee].runs;
-            tally.held += judged - result->counterexamples[guarantee].runs;
+            counts.broken += result->counterexamples[guarantee].runs;
+            counts.held += judged - result->counterexamples[guarantee].runs;
         }
     }
-    return tally;
+    return counts;
 }
 
 static uint64_t count_runs(const struct evaluation *evaluation)
 {
-    struct try_tally all = tally_of(evaluation, NO_ERROR);
+    struct try_counts all = counts_of(evaluation, NO_ERROR);
 
     return all.held + all.broken;
 }
@@ -247,7 +247,7 @@ static void print_json(struct rule_trial *trial)
 {
     const struct evaluation *evaluation = &trial->evaluation;
     struct message_count count = count_messages(trial);
-    uint64_t restless_runs = tally_of(evaluation, NO_ERROR).broken;
+    uint64_t restless_runs = counts_of(evaluation, NO_ERROR).broken;
     cJSON *answer = cJSON_CreateObject();
 
     cJSON_AddStringToObject(answer, "part", trial->task);
@@ -256,9 +256,9 @@ static void print_json(struct rule_trial *trial)
     document_add_unsigned(answer, "restless_runs", restless_runs);
     cJSON *guarantees = cJSON_AddObjectToObject(answer, "guarantees");
     for (int guarantee = NO_ERROR + 1; guarantee < trial->exercise.guarantee_count; guarantee++) {
-        struct try_tally tally = tally_of(evaluation, guarantee);
-        cJSON *object = try_add_tally(guarantees, name_of(trial, guarantee), true, tally);
-        if (tally.broken > 0) {
+        struct try_counts counts = counts_of(evaluation, guarantee);
+        cJSON *object = try_add_counts(guarantees, name_of(trial, guarantee), true, counts);
+        if (counts.broken > 0) {
             cJSON_AddStringToObject(object, "logs", folder_of(trial, guarantee));
             add_failure(trial, guarantee, object, "story");
         }

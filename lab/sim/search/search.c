@@ -185,7 +185,7 @@ static void reorder(struct property_result *result, unsigned property)
  * simpler, because its faults are milder. Within one stage, the run with the shorter trace is simpler. */
 static bool is_simpler(unsigned stage, size_t length, const struct property_result *than)
 {
-    return than->tally.broken == 0 || stage < than->smallest.stage ||
+    return than->counts.broken == 0 || stage < than->smallest.stage ||
            (stage == than->smallest.stage && length < than->length);
 }
 
@@ -193,7 +193,7 @@ static void add_failure(struct cluster_run run, unsigned property)
 {
     struct property_result *result = &share->of[property];
 
-    if (result->tally.broken < search->limits->candidates && is_simpler(run.stage, 0, result)) {
+    if (result->counts.broken < search->limits->candidates && is_simpler(run.stage, 0, result)) {
         run.replays = is_script(&run);
         allow_replays(search->limits->shrink_s);
         shrink(&run, property, false);
@@ -205,7 +205,7 @@ static void add_failure(struct cluster_run run, unsigned property)
             result->length = recorder_length();
         }
     }
-    result->tally.broken++;
+    result->counts.broken++;
 }
 
 /* Returns true if a violation ended the run. */
@@ -219,7 +219,7 @@ static bool count_run(unsigned stage, uint64_t seed)
     share->runs++;
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         if ((end.violated & 1U << p) == 0) {
-            share->of[p].tally.held += (checked & 1U << p) != 0 && !end.failed;
+            share->of[p].counts.held += (checked & 1U << p) != 0 && !end.failed;
         } else if (search->stops_at_first) {
             search->found = true;
         } else {
@@ -233,7 +233,7 @@ static bool count_run(unsigned stage, uint64_t seed)
 static bool may_go_on(void)
 {
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        if ((search->limits->decisive & 1U << p) != 0 && share->of[p].tally.broken > 0) {
+        if ((search->limits->decisive & 1U << p) != 0 && share->of[p].counts.broken > 0) {
             return false;
         }
     }
@@ -269,12 +269,12 @@ static void add_share(const struct search_share *part)
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         const struct property_result *result = &part->of[p];
         struct property_result *sum = &search->sum.of[p];
-        if (result->tally.broken > 0 && is_simpler(result->smallest.stage, result->length, sum)) {
+        if (result->counts.broken > 0 && is_simpler(result->smallest.stage, result->length, sum)) {
             sum->smallest = result->smallest;
             sum->length = result->length;
         }
-        sum->tally.held += result->tally.held;
-        sum->tally.broken += result->tally.broken;
+        sum->counts.held += result->counts.held;
+        sum->counts.broken += result->counts.broken;
     }
 }
 
@@ -328,7 +328,7 @@ static void save_share(unsigned number)
 
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         bool is_passed_over = search->limits->saves_only_first && p != cluster_find_shown(search);
-        if (search->sum.of[p].tally.broken == 0 || is_passed_over) {
+        if (search->sum.of[p].counts.broken == 0 || is_passed_over) {
             continue;
         }
         if (broken % SHARES == number) {

@@ -23,7 +23,7 @@ struct search_limits {
 };
 
 struct property_result {
-    struct try_tally tally;
+    struct try_counts counts;
     struct cluster_run smallest;
     size_t length; /* of the smallest run's trace, in lines */
     char finding[sizeof recorder.finding];
@@ -73,7 +73,7 @@ const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned
 unsigned cluster_find_shown(const struct cluster_search *search);
 
 /* Prints how often a property has held, and ends the line. */
-void cluster_print_held(struct try_tally tally);
+void cluster_print_held(struct try_counts counts);
 
 /* Prints a line such as "  All steps: lab try paxos --again agreement --rule FILE". */
 void cluster_print_command(const struct cluster_search *search, const char *label, const char *options);

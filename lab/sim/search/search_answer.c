@@ -42,10 +42,10 @@ unsigned cluster_find_shown(const struct cluster_search *search)
 
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         const struct property_result *result = &search->sum.of[p];
-        if (result->tally.broken > 0 && search->limits->saves_only_first) {
+        if (result->counts.broken > 0 && search->limits->saves_only_first) {
             return p;
         }
-        if (result->tally.broken > 0 &&
+        if (result->counts.broken > 0 &&
             (shown == CLUSTER_PROPERTIES || is_clearer(result, &search->sum.of[shown]))) {
             shown = p;
         }
@@ -55,9 +55,9 @@ unsigned cluster_find_shown(const struct cluster_search *search)
 
 /* ---- the pieces that `lab try PART --short` also prints ---- */
 
-void cluster_print_held(struct try_tally tally)
+void cluster_print_held(struct try_counts counts)
 {
-    printf(_("held in %" PRIu64 " runs"), tally.held);
+    printf(_("held in %" PRIu64 " runs"), counts.held);
     putchar('\n');
 }
 
@@ -127,15 +127,16 @@ void cluster_print_text(const struct cluster_search *search)
     printf(_("\n  %s: %" PRIu64 " runs with crashes, delays and lost messages\n\n"),
            search->rule[0] != '\0' ? search->rule : search->task->name, search->sum.runs);
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
-        struct try_tally tally = search->sum.of[p].tally;
+        struct try_counts counts = search->sum.of[p].counts;
         const char *title = _(search->task->properties[p].title);
-        printf("  %s %s%*s", marks[try_outcome(tally)], title, TITLE_WIDTH - (int)text_width(text_of(title)),
+        printf("  %s %s%*s", marks[try_outcome(counts)], title, TITLE_WIDTH - (int)text_width(text_of(title)),
                "");
-        if (tally.broken > 0) {
-            printf(_("broken in %" PRIu64 " of %" PRIu64 " runs"), tally.broken, tally.broken + tally.held);
+        if (counts.broken > 0) {
+            printf(_("broken in %" PRIu64 " of %" PRIu64 " runs"), counts.broken,
+                   counts.broken + counts.held);
             putchar('\n');
         } else {
-            cluster_print_held(tally);
+            cluster_print_held(counts);
         }
     }
     if (cluster_find_shown(search) < CLUSTER_PROPERTIES) {
@@ -154,8 +155,8 @@ void cluster_print_json(const struct cluster_search *search)
     for (unsigned p = 0; p < CLUSTER_PROPERTIES; p++) {
         const struct property_result *result = &search->sum.of[p];
         const char *name = search->task->properties[p].name;
-        cJSON *item = try_add_tally(guarantees, name, true, result->tally);
-        if (result->tally.broken > 0) {
+        cJSON *item = try_add_counts(guarantees, name, true, result->counts);
+        if (result->counts.broken > 0) {
             cluster_add_smallest(search, p, item);
         }
     }

@@ -41,7 +41,7 @@ static _Noreturn void search_and_answer(struct search *search, bool json, int er
     dup2(errors, STDERR_FILENO);
     search_all_runs(search);
     for (unsigned finding = 0; finding <= FINDING_PROBLEM; finding++) {
-        if (search->tallies[finding].broken > 0) {
+        if (search->counts[finding].broken > 0) {
             search_shrink(search, &search->smallest[finding], finding);
             search_replay_smallest(search, finding);
             saved_run_write(search, finding);

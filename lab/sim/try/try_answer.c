@@ -21,11 +21,11 @@
 
 enum outcome answer_outcome(const struct search *search)
 {
-    enum outcome outcome = search->tallies[FINDING_PROBLEM].broken > 0 ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
+    enum outcome outcome = search->counts[FINDING_PROBLEM].broken > 0 ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
 
     for (unsigned g = 0; g < GUARANTEE_STORE_END && outcome != OUTCOME_VIOLATED; g++) {
-        if (search_is_promised(search, g) && try_outcome(search->tallies[g]) != OUTCOME_HOLDS) {
-            outcome = try_outcome(search->tallies[g]);
+        if (search_is_promised(search, g) && try_outcome(search->counts[g]) != OUTCOME_HOLDS) {
+            outcome = try_outcome(search->counts[g]);
         }
     }
     return outcome;
@@ -62,7 +62,7 @@ static unsigned choose_finding(struct search *search)
     for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
         const struct try_run *run = &search->smallest[f];
         size_t effort = trial_effort(run) + (f == GUARANTEE_TOTAL ? 0 : run->count);
-        if (search->tallies[f].broken == 0) {
+        if (search->counts[f].broken == 0) {
             continue;
         }
         bool is_first = chosen == FINDINGS || rank_of(search, f) < rank_of(search, chosen);
@@ -150,7 +150,7 @@ static void print_finding(struct search *search, unsigned finding)
         buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)trace.length, trace.bytes);
     } else {
         buffer_add_format(&sentence, _("In %" PRIu64 " of %" PRIu64 " runs: %s."),
-                          search->tallies[FINDING_PROBLEM].broken, search->runs,
+                          search->counts[FINDING_PROBLEM].broken, search->runs,
                           _(search->shared->trial.result.problem));
     }
     page_print(page, STYLE_BAD, "\n  ✗ ");
@@ -180,18 +180,18 @@ static void print_table(struct search *search)
     buffer_free(&head);
     fputs("\n\n", page->out);
     for (unsigned g = 0; g < GUARANTEE_STORE_END; g++) {
-        struct try_tally tally = search->tallies[g];
+        struct try_counts counts = search->counts[g];
         const char *promise = search_is_promised(search, g) ? "" : _("  (not promised)");
         if ((search->judged & TRY_BIT(g)) == 0) {
             continue;
         }
-        page_print(page, styles[try_outcome(tally)], marks[try_outcome(tally)]);
+        page_print(page, styles[try_outcome(counts)], marks[try_outcome(counts)]);
         page_print_padded(page, guarantee_title(g), TITLE_WIDTH + 1);
-        if (tally.broken > 0) {
-            fprintf(page->out, _("broken in %" PRIu64 " of %" PRIu64 " runs%s\n"), tally.broken, search->runs,
-                    promise);
+        if (counts.broken > 0) {
+            fprintf(page->out, _("broken in %" PRIu64 " of %" PRIu64 " runs%s\n"), counts.broken,
+                    search->runs, promise);
         } else {
-            fprintf(page->out, _("held in %" PRIu64 " runs%s\n"), tally.held, promise);
+            fprintf(page->out, _("held in %" PRIu64 " runs%s\n"), counts.held, promise);
         }
     }
 }
@@ -218,7 +218,7 @@ static void print_success(struct search *search)
 static void print_no_verdict(struct search *search)
 {
     static struct try_run last; /* too large for the stack */
-    bool has_delivered = try_outcome(search->tallies[GUARANTEE_NO_DUPLICATES]) != OUTCOME_UNKNOWN;
+    bool has_delivered = try_outcome(search->counts[GUARANTEE_NO_DUPLICATES]) != OUTCOME_UNKNOWN;
     bool has_numbers = (search->judged & TRY_BIT(GUARANTEE_GAP_FREE)) != 0;
     FILE *out = search->page.out;
 
@@ -267,9 +267,9 @@ void answer_print_text(struct search *search)
 static void add_guarantee(struct search *search, cJSON *guarantees, enum guarantee g)
 {
     cJSON *object =
-        try_add_tally(guarantees, guarantee_name(g), search_is_promised(search, g), search->tallies[g]);
+        try_add_counts(guarantees, guarantee_name(g), search_is_promised(search, g), search->counts[g]);
 
-    if (search->tallies[g].broken > 0) {
+    if (search->counts[g].broken > 0) {
         search_replay_smallest(search, g);
         cJSON_AddStringToObject(object, "logs", saved_run_path(search, g, ""));
         document_add_text(object, "story", buffer_text(&search->judgement.verdicts[g].explanation));
@@ -286,14 +286,14 @@ void answer_print_json(struct search *search)
     cJSON_AddStringToObject(answer, "part", search->task->name);
     document_add_unsigned(answer, "runs", search->runs);
     document_add_unsigned(answer, "orders", search->orders);
-    document_add_unsigned(answer, "restless_runs", search->tallies[FINDING_PROBLEM].broken);
+    document_add_unsigned(answer, "restless_runs", search->counts[FINDING_PROBLEM].broken);
     cJSON *guarantees = cJSON_AddObjectToObject(answer, "guarantees");
     for (enum guarantee g = 0; g < GUARANTEE_STORE_END; g++) {
         if ((search->judged & TRY_BIT(g)) != 0) {
             add_guarantee(search, guarantees, g);
         }
     }
-    if (search->tallies[FINDING_PROBLEM].broken > 0) {
+    if (search->counts[FINDING_PROBLEM].broken > 0) {
         search_replay_smallest(search, FINDING_PROBLEM);
         cJSON_AddStringToObject(answer, "problem", _(search->shared->trial.result.problem));
     }

@@ -35,7 +35,7 @@ struct search {
     uint64_t excused; /* runs in which no rule can keep all guarantees */
     unsigned judged;  /* a TRY_BIT for each guarantee that a run has checked */
     bool has_sent;    /* a node has sent a command in some run */
-    struct try_tally tallies[FINDINGS];
+    struct try_counts counts[FINDINGS];
     struct try_run smallest[FINDINGS];
 };
 
