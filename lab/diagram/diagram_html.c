@@ -277,7 +277,7 @@ static void draw_arrow(struct drawing *drawing, size_t at)
 }
 
 /* Draws the thin line from an event to its label. It begins with the dot or the cross of a mark. */
-static void draw_leader(struct drawing *drawing, size_t at)
+static void draw_callout(struct drawing *drawing, size_t at)
 {
     const struct layout_event *placed = &drawing->layout.events[at];
     const char *classes = "leader";
@@ -310,7 +310,7 @@ static void draw_lines(struct drawing *drawing)
     }
     for (size_t at = layout->first; at < layout->count; at = layout_end_of_row(layout, at)) {
         if (layout->events[at].event.type != DRAWN_SENDING) {
-            draw_leader(drawing, at);
+            draw_callout(drawing, at);
         }
     }
 }
