@@ -145,12 +145,12 @@ static void receive_packet(const struct paxos_packet *packet, uint64_t draw)
 void network_deliver(size_t place, uint64_t draw, bool skipped)
 {
     struct paxos_packet packet = world.packets[place];
-    unsigned luck = (unsigned)(draw % CHANCES);
-    bool is_unlucky = world.step < packet.from->cut_until[packet.to->place] || luck < world.mix.loss;
+    unsigned roll = (unsigned)(draw % CHANCES);
+    bool is_unlucky = world.step < packet.from->cut_until[packet.to->place] || roll < world.mix.loss;
     bool is_answer = packet.from->role == TO_ACCEPTORS && packet.to->role == TO_PROPOSERS;
     bool is_blocked = !is_answer && !network_connects(packet.from, packet.to);
     bool lost = !packet.to->up || is_blocked || (is_unlucky && !world.healing);
-    bool stays = !world.healing && !lost && luck >= CHANCES - world.mix.again;
+    bool stays = !world.healing && !lost && roll >= CHANCES - world.mix.again;
 
     assert(place < world.packets_count);
     world.work++;

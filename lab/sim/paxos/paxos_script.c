@@ -142,13 +142,13 @@ static void take_step(struct cluster_step step)
  * are lost, so that acceptors hold different values. */
 static struct cluster_step choose_message(struct random *random, bool may_duplicate)
 {
-    unsigned luck = (unsigned)random_below(random, 100);
-    size_t reach = luck % 4 == 0 ? world.packets_count : MIN(world.packets_count, NEWEST);
+    unsigned roll = (unsigned)random_below(random, 100);
+    size_t reach = roll % 4 == 0 ? world.packets_count : MIN(world.packets_count, NEWEST);
     const struct paxos_packet *packet = &world.packets[world.packets_count - 1 - random_below(random, reach)];
     struct cluster_step step = {DO_DELIVER, packet->message->type, packet->from->place, packet->to->place};
-    unsigned fault_chance = step.message == PAXOS_ACCEPT ? 45 : 4; /* in percent, as `luck` is */
+    unsigned fault_chance = step.message == PAXOS_ACCEPT ? 45 : 4; /* in percent, as `roll` is */
 
-    if (luck < fault_chance) {
+    if (roll < fault_chance) {
         step.kind = may_duplicate ? DO_DUPLICATE : DO_LOSE;
     }
     return step;
@@ -169,45 +169,45 @@ static enum run_fault fault_of(const struct cluster_run *run)
 static struct cluster_step choose_fault(struct random *random, const struct cluster_run *run,
                                         unsigned proposer)
 {
-    unsigned luck = (unsigned)random_below(random, 1 + ACCEPTORS);
+    unsigned roll = (unsigned)random_below(random, 1 + ACCEPTORS);
     enum run_fault fault = fault_of(run);
 
     if (fault == PROPOSER_DISK) {
         return (struct cluster_step){DO_LOSE_DISK, .to = proposer};
     }
     /* Only the last acceptor loses its disk, because a majority must keep its disks. */
-    if (fault == ACCEPTOR_DISK && luck < 2) {
+    if (fault == ACCEPTOR_DISK && roll < 2) {
         return (struct cluster_step){DO_LOSE_DISK, .to = world.acceptors[ACCEPTORS - 1].place};
     }
-    if (fault == WRONG_SETTINGS && luck == 0) {
+    if (fault == WRONG_SETTINGS && roll == 0) {
         return (struct cluster_step){DO_MISCONFIGURE, .to = proposer};
     }
-    if (fault == NEW_ACCEPTORS && luck < 2) {
+    if (fault == NEW_ACCEPTORS && roll < 2) {
         return (struct cluster_step){DO_REPLACE, random_below(random, 1 << ACCEPTORS)};
     }
-    return (struct cluster_step){DO_RESTART, .to = luck == 0 ? proposer : world.acceptors[luck - 1].place};
+    return (struct cluster_step){DO_RESTART, .to = roll == 0 ? proposer : world.acceptors[roll - 1].place};
 }
 
 /* Draws the next step of a script. A new leader usually writes at once, because most bugs need several
  * ballots with different values in one instance. */
 static struct cluster_step choose_step(struct random *random, const struct cluster_run *run)
 {
-    unsigned luck = (unsigned)random_below(random, 100);
+    unsigned roll = (unsigned)random_below(random, 100);
     unsigned place = (unsigned)random_below(random, PROPOSERS);
     const struct proposer *proposer = &world.proposers[place].proposer;
     bool is_first = proposer->next == 1;
     bool is_rare = run->stage == STAGE_SCRIPT && random_below(random, 3) == 0;
     bool is_quiet = world.packets_count == 0;
-    unsigned request_chance = is_first ? 90 : 25; /* in percent, as `luck` is */
+    unsigned request_chance = is_first ? 90 : 25; /* in percent, as `roll` is */
     unsigned time_out_chance = proposer->phase == PROPOSER_FOLLOWS ? 12 : 5;
 
-    if (luck < 4) {
+    if (roll < 4) {
         return choose_fault(random, run, place);
     }
-    if (proposer->phase == PROPOSER_LEADS && (luck < request_chance || is_quiet)) {
+    if (proposer->phase == PROPOSER_LEADS && (roll < request_chance || is_quiet)) {
         return (struct cluster_step){is_rare && !is_first ? DO_READ : DO_WRITE, .to = place};
     }
-    if (luck < time_out_chance || is_quiet) {
+    if (roll < time_out_chance || is_quiet) {
         return (struct cluster_step){DO_TIME_OUT, .to = place};
     }
     return choose_message(random, is_rare);
