@@ -4,7 +4,7 @@
 #ifndef ORDEM_SIMULATED_PAXOS_WORLD_H
 #define ORDEM_SIMULATED_PAXOS_WORLD_H
 
-#include "lab/sim/search/cluster.h"
+#include "lab/sim/cluster_search/cluster.h"
 
 #define WORLD_STEPS 6000 /* at most */
 

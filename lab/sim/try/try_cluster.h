@@ -1,5 +1,5 @@
 /* `lab try` for Paxos and the chat: the tasks, and the rules that the exercises leave incomplete.
- * The simulations are in lab/sim/search. */
+ * The simulations are in lab/sim/cluster_search. */
 #ifndef ORDEM_TRY_CLUSTER_H
 #define ORDEM_TRY_CLUSTER_H
 

@@ -1,4 +1,4 @@
-/* Builds the program that tries a user's rule (try.h, lab/sim/search for Paxos and the chat, or
+/* Builds the program that tries a user's rule (try.h, lab/sim/cluster_search for Paxos and the chat, or
  * lab/sim/short). */
 #ifndef ORDEM_TRY_PROGRAM_H
 #define ORDEM_TRY_PROGRAM_H

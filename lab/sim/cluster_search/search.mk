@@ -1,6 +1,6 @@
 # The simulations of Paxos and the chat. The script `compile` makes a program of one of these libraries.
 cluster_objects = $(call objects,$(wildcard lab/sim/$(1)/*.c lab/diagram/*.c) \
-	lab/base/wrap.c lab/sim/search/recorder.c)
+	lab/base/wrap.c lab/sim/cluster_search/recorder.c)
 cluster_libraries := $(OUT)/librules-paxos.a $(OUT)/librules-parte5.a
 
 # tests/tests.mk defines paxos_sims and chat_sims, so the Makefile includes it first.
@@ -9,7 +9,7 @@ $(OUT)/librules-parte5.a $(chat_sims): $(call cluster_objects,chat)
 $(OUT)/librules-paxos.a: $(call objects,$(wildcard paxos/rules/*.c))
 $(OUT)/librules-parte5.a: $(call objects,$(wildcard parte5-chat/rules/*.c))
 $(cluster_libraries): $(call objects,lab/sim/try/cluster_tasks.c \
-		$(wildcard lab/sim/search/search*.c lab/judge/linearizability*.c)) | $(core_library)
+		$(wildcard lab/sim/cluster_search/search*.c lab/judge/linearizability*.c)) | $(core_library)
 	$(call say,AR,$@)
 	$(Q)rm -f $@ && ar rcs $@ $^
 

@@ -1,5 +1,5 @@
 /* Records the events of a simulated run, and presents them as a trace, a picture and a scene. */
-#include "lab/sim/search/cluster.h"
+#include "lab/sim/cluster_search/cluster.h"
 
 #include "common/invariant.h"
 #include "common/memory.h"

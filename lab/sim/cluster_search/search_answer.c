@@ -1,5 +1,5 @@
 /* The output of a search, as text or as JSON. */
-#include "lab/sim/search/search.h"
+#include "lab/sim/cluster_search/search.h"
 
 #include "common/config.h"
 #include "common/system/file.h"
