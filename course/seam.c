@@ -8,7 +8,7 @@
 #include "course/grade/grade.h"
 #include "course/live/exercise_backend.h"
 #include "lab/base/encoding.h"
-#include "lab/sim/try/try_build.h"
+#include "lab/rule/builder/try_build.h"
 
 #include <stdlib.h>
 #include <unistd.h>

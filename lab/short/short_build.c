@@ -3,7 +3,7 @@
 #include "common/config.h"
 #include "lab/plan/run_programs.h"
 #include "lab/plan/short_program.h"
-#include "lab/sim/try/try_build.h"
+#include "lab/rule/builder/try_build.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -7,9 +7,9 @@
 #include "lab/base/program_image.h"
 #include "lab/plan/short_program.h"
 #include "lab/rule/builder/rule_recipe.h"
+#include "lab/rule/builder/try_program.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
-#include "lab/sim/try/try_program.h"
 
 #include <errno.h>
 #include <stdio.h>

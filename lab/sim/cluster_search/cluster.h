@@ -8,7 +8,7 @@
 
 #include "common/base/words.h"
 #include "lab/diagram/diagram.h"
-#include "lab/sim/try/try_cluster.h"
+#include "lab/rule/builder/try_cluster.h"
 
 #include <stdio.h>
 

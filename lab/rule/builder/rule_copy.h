@@ -3,7 +3,7 @@
 #ifndef ORDEM_RULE_COPY_H
 #define ORDEM_RULE_COPY_H
 
-#include "lab/sim/try/try_build.h"
+#include "lab/rule/builder/try_build.h"
 
 /* Copies the task's rules into the folder PROGRAM.rules, and names that in TRY_COPY_VARIABLE. If `path` is
  * not NULL, that file takes the place of the rule `replaced`. Without a copy, the variable stays unset. */

@@ -1,4 +1,4 @@
-#include "lab/sim/try/rule_copy.h"
+#include "lab/rule/builder/rule_copy.h"
 
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"

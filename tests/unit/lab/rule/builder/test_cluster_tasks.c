@@ -1,5 +1,5 @@
-/* lab/sim/try/cluster_tasks: an exercise's rule, without the functions that students write. */
-#include "lab/sim/try/try_cluster.h"
+/* lab/rule/builder/cluster_tasks: an exercise's rule, without the functions that students write. */
+#include "lab/rule/builder/try_cluster.h"
 
 #include "common/system/file.h"
 #include "tests/unit/unit.h"

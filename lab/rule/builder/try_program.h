@@ -3,7 +3,7 @@
 #ifndef ORDEM_TRY_PROGRAM_H
 #define ORDEM_TRY_PROGRAM_H
 
-#include "lab/sim/try/try_build.h"
+#include "lab/rule/builder/try_build.h"
 
 /* At most one field is set. Without either, the task's own rule is tried. */
 struct rule_choice {

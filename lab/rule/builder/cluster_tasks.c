@@ -1,5 +1,5 @@
 /* Implements try_cluster.h. Both the lab and the simulations link this file. */
-#include "lab/sim/try/try_cluster.h"
+#include "lab/rule/builder/try_cluster.h"
 
 #include "common/base/words.h"
 #include "common/system/file.h"

@@ -1,14 +1,14 @@
-#include "lab/sim/try/try_program.h"
+#include "lab/rule/builder/try_program.h"
 
 #include "common/base/words.h"
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"
 #include "lab/plan/short_program.h"
+#include "lab/rule/builder/rule_copy.h"
 #include "lab/rule/builder/rule_file.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
 #include "lab/rule/rule_watch.h"
-#include "lab/sim/try/rule_copy.h"
 #include "lab/sim/try/try.h"
 
 #include <errno.h>
