@@ -14,7 +14,7 @@
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_watch.h"
 #include "lab/seam/course.h"
-#include "lab/sim/try/try.h"
+#include "lab/sim/order_search/try.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

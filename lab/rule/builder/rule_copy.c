@@ -2,7 +2,7 @@
 
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"
-#include "lab/sim/try/try.h"
+#include "lab/sim/order_search/try.h"
 
 #include <stdlib.h>
 

@@ -9,7 +9,7 @@
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
 #include "lab/rule/rule_watch.h"
-#include "lab/sim/try/try.h"
+#include "lab/sim/order_search/try.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,9 +1,9 @@
-#include "lab/sim/try/try_saved.h"
+#include "lab/sim/order_search/try_saved.h"
 
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/rule/builder/rule_copy.h"
-#include "lab/sim/try/log_trace.h"
+#include "lab/sim/order_search/log_trace.h"
 
 #include <errno.h>
 #include <inttypes.h>

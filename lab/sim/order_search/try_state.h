@@ -3,7 +3,7 @@
 #define ORDEM_RULES_TRY_STATE_H
 
 #include "lab/report/report_page.h"
-#include "lab/sim/try/try.h"
+#include "lab/sim/order_search/try.h"
 
 #include <limits.h>
 

@@ -2,7 +2,7 @@
  *
  * The search runs in a child process, because a rule may crash or never return. The current run is in shared
  * memory, so that the parent can show its last steps. */
-#include "lab/sim/try/try.h"
+#include "lab/sim/order_search/try.h"
 
 #include "common/base/words.h"
 #include "common/config.h"
@@ -10,10 +10,10 @@
 #include "common/system/terminal.h"
 #include "lab/report/matrix.h"
 #include "lab/rule/rule_program.h"
-#include "lab/sim/try/log_trace.h"
-#include "lab/sim/try/try_answer.h"
-#include "lab/sim/try/try_saved.h"
-#include "lab/sim/try/try_search.h"
+#include "lab/sim/order_search/log_trace.h"
+#include "lab/sim/order_search/try_answer.h"
+#include "lab/sim/order_search/try_saved.h"
+#include "lab/sim/order_search/try_search.h"
 
 #include <fcntl.h>
 #include <malloc.h>

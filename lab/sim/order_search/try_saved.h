@@ -2,7 +2,7 @@
 #ifndef ORDEM_TRY_SAVED_H
 #define ORDEM_TRY_SAVED_H
 
-#include "lab/sim/try/try_state.h"
+#include "lab/sim/order_search/try_state.h"
 
 /* The path of a file of a saved run. It is valid until the next call. */
 const char *saved_run_path(const struct search *search, unsigned finding, const char *file);

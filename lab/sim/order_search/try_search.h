@@ -2,7 +2,7 @@
 #ifndef ORDEM_TRY_SEARCH_H
 #define ORDEM_TRY_SEARCH_H
 
-#include "lab/sim/try/try_state.h"
+#include "lab/sim/order_search/try_state.h"
 
 /* Tries the saved runs, then all orders of two commands, and then the random runs. */
 void search_all_runs(struct search *search);

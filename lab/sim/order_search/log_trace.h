@@ -3,7 +3,7 @@
 #define ORDEM_LOG_TRACE_H
 
 #include "lab/report/report_page.h"
-#include "lab/sim/try/try.h"
+#include "lab/sim/order_search/try.h"
 
 /* Prints one log line as a sentence. Events without a sentence print nothing. */
 void log_trace_print_line(struct text line, FILE *out);

@@ -1,4 +1,4 @@
-#include "lab/sim/try/try_answer.h"
+#include "lab/sim/order_search/try_answer.h"
 
 #include "common/base/words.h"
 #include "common/system/file.h"
@@ -6,9 +6,9 @@
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_watch.h"
 #include "lab/sim/harness/checks.h"
-#include "lab/sim/try/log_trace.h"
-#include "lab/sim/try/try_saved.h"
-#include "lab/sim/try/try_search.h"
+#include "lab/sim/order_search/log_trace.h"
+#include "lab/sim/order_search/try_saved.h"
+#include "lab/sim/order_search/try_search.h"
 
 #include <inttypes.h>
 #include <signal.h>

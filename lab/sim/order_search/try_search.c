@@ -1,10 +1,10 @@
-#include "lab/sim/try/try_search.h"
+#include "lab/sim/order_search/try_search.h"
 
 #include "common/base/random.h"
 #include "common/stamp.h"
 #include "lab/sim/harness/checks.h"
-#include "lab/sim/try/lookahead.h"
-#include "lab/sim/try/try_saved.h"
+#include "lab/sim/order_search/lookahead.h"
+#include "lab/sim/order_search/try_saved.h"
 
 #include <stdlib.h>
 #include <string.h>

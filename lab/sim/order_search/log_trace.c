@@ -1,4 +1,4 @@
-#include "lab/sim/try/log_trace.h"
+#include "lab/sim/order_search/log_trace.h"
 
 #include "common/base/random.h"
 #include "common/base/words.h"

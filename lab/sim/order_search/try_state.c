@@ -1,4 +1,4 @@
-#include "lab/sim/try/try_state.h"
+#include "lab/sim/order_search/try_state.h"
 
 #include "common/base/words.h"
 #include "lab/sim/harness/checks.h"

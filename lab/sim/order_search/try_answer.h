@@ -2,7 +2,7 @@
 #ifndef ORDEM_TRY_ANSWER_H
 #define ORDEM_TRY_ANSWER_H
 
-#include "lab/sim/try/try_state.h"
+#include "lab/sim/order_search/try_state.h"
 
 enum outcome answer_outcome(const struct search *search);
 

@@ -1,4 +1,4 @@
-#include "lab/sim/try/lookahead.h"
+#include "lab/sim/order_search/lookahead.h"
 
 #include "lab/base/processors.h"
 #include <fcntl.h>
