@@ -6,9 +6,9 @@
 #ifndef ORDEM_RACE_STEPS_H
 #define ORDEM_RACE_STEPS_H
 
+#include "lab/base/stopwatch.h"
 #include "lab/plan/faults_file.h"
 #include "lab/plan/part_plan.h"
-#include "lab/plan/stopwatch.h"
 #include "lab/race/held.h"
 #include "lab/race/tracker.h"
 

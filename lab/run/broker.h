@@ -7,7 +7,7 @@
 #ifndef ORDEM_BROKER_H
 #define ORDEM_BROKER_H
 
-#include "lab/plan/stopwatch.h"
+#include "lab/base/stopwatch.h"
 #include "lab/run/child.h"
 #include "lab/run/ports.h"
 

@@ -1,4 +1,4 @@
-#include "lab/plan/stopwatch.h"
+#include "lab/base/stopwatch.h"
 
 #include "common/base/min_max.h"
 

@@ -9,9 +9,6 @@
 /* After this long, a wait ends without a result, however little of it has counted. */
 #define STOPWATCH_LIMIT_MS 120000
 
-/* The judge calls an unsent write lost after this long without any delivery. So a run waits as long. */
-#define JUDGE_UNSENT_WAIT_MS 10000
-
 struct stopwatch {
     uint64_t began_ms, now_ms;
     double counted_ms; /* the time in which the awaited processes could work */
