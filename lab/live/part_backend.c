@@ -9,7 +9,7 @@
 #include "lab/live/board_logs.h"
 #include "lab/live/steering.h"
 #include "lab/live/users.h"
-#include "lab/plan/program_notice.h"
+#include "lab/options/program_notice.h"
 #include "lab/report/report.h"
 #include "lab/report/traffic.h"
 #include "lab/rule/builder/rule_file.h"
