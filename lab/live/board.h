@@ -4,7 +4,7 @@
 #define ORDEM_BOARD_H
 
 #include "lab/live/scene/scene.h"
-#include "lab/report/log_message.h"
+#include "lab/logs/log_message.h"
 
 /* The section of a card in which an item is a row. Each kind of scene fills some of them:
  *

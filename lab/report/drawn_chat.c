@@ -7,7 +7,7 @@
 #include "lab/report/drawn_run.h"
 
 #include "common/memory.h"
-#include "lab/report/log_message.h"
+#include "lab/logs/log_message.h"
 
 #include <stdlib.h>
 

@@ -4,9 +4,9 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
+#include "lab/logs/log_message.h"
 #include "lab/logs/log_record.h"
 #include "lab/plan/part_plan.h"
-#include "lab/report/log_message.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

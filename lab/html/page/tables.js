@@ -31,7 +31,7 @@ function sequenceSection(runs) {
 }
 
 /**
- * The text by which a sequence diagram names a command (lab/report/log_message.c).
+ * The text by which a sequence diagram names a command (lab/logs/log_message.c).
  * @param {Command} command
  */
 function writeOf({ type, key, value }) {

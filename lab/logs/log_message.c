@@ -1,4 +1,4 @@
-#include "lab/report/log_message.h"
+#include "lab/logs/log_message.h"
 
 #include "common/base/words.h"
 
