@@ -8,7 +8,7 @@ $(course_library): $(call objects,$(filter-out %/exercise_main.c,$(course_source
 	$(archive)
 
 ifneq ($(lab_has_course),)
-$(OUT)/lab: $(OUT)/obj/course/seam.o $(course_library)
+$(OUT)/lab: $(OUT)/obj/course/bridge.o $(course_library)
 endif
 
 # `lab try` brings the first of these up to date, and course/adapter/compile links the second.

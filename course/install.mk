@@ -10,7 +10,7 @@ try_archives = $(course_library)
 install_remark = $(if $(word 2,$(ready_files)),,Handouts will lack the page or lab.exe: first run make page windows)
 
 # The sources from which `lab handout` chooses.
-course_code = $(addprefix course/,course.mk seam.c adapter engine grade live page)
+course_code = $(addprefix course/,course.mk bridge.c adapter engine grade live page)
 handout_patterns = exercises/*/rule/*.* $(addprefix course/,docs/node*.md docs/real*.md docs/laptops*.md)
 handout_patterns += $(addprefix course/,examples/*.* examples/*/* engine/sources* grade/handout/templates/*)
 handout_sources = $(shipped_core) $(call shipped_in,Makefile LICENSE tools po $(course_code)) $(own_scenes) \

@@ -9,10 +9,10 @@
  *     scene_list.c                finds the scenes
  *     scene.c, cue.c              parse a scene, and each of its actions */
 #include "common/system/directory.h"
+#include "lab/bridge/course.h"
 #include "lab/live/session.h"
 #include "lab/options/options.h"
 #include "lab/run/run_folder.h"
-#include "lab/seam/course.h"
 
 static bool has_exercise(const struct scene_list *scenes)
 {

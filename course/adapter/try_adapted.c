@@ -10,10 +10,10 @@
 #include "course/engine/command/answer.h"
 #include "course/engine/world/calm.h"
 #include "lab/base/subprocess.h"
+#include "lab/bridge/course.h"
 #include "lab/report/report_page.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_watch.h"
-#include "lab/seam/course.h"
 #include "lab/sim/order_search/try.h"
 
 #include <inttypes.h>

@@ -2,8 +2,8 @@
 
 #include "common/memory.h"
 #include "common/system/file.h"
+#include "lab/bridge/course.h"
 #include "lab/plan/run_programs.h"
-#include "lab/seam/course.h"
 
 #include <dirent.h>
 #include <fnmatch.h>

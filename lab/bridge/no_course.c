@@ -1,6 +1,6 @@
 /* course.h for a lab without the course: that of `make demo` and `make parts`, or of sources that lack the
  * folder course/. */
-#include "lab/seam/course.h"
+#include "lab/bridge/course.h"
 
 #include "common/base/words.h"
 #include "common/system/file.h"

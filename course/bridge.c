@@ -1,5 +1,5 @@
-/* Gives the lab the course's commands (lab/seam/course.h). */
-#include "lab/seam/course.h"
+/* Gives the lab the course's commands (lab/bridge/course.h). */
+#include "lab/bridge/course.h"
 
 #include "course/engine/command/try_exercise.h"
 #include "course/engine/exercise/exercise.h"
