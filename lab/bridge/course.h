@@ -1,7 +1,7 @@
 /* All that the lab knows of the course.
  *
- * The lab is linked with one of two implementations. course/bridge.c calls the course. no_course.c builds the
- * course when a command first needs it, or reports that it is missing. lab/lab.mk chooses. */
+ * The lab is linked with one of two implementations. course/bridge.c calls the course. course_on_demand.c
+ * builds the course when a command first needs it, or reports that it is missing. lab/lab.mk chooses. */
 #ifndef ORDEM_COURSE_H
 #define ORDEM_COURSE_H
 
