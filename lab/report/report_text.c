@@ -311,7 +311,7 @@ bool report_print_answer(struct page *page)
         if (guarantee == GUARANTEE_CONVERGENCE) {
             report_describe_difference(page->report, line);
         } else {
-            buffer_add_text(line, buffer_text(&verdict->story));
+            buffer_add_text(line, buffer_text(&verdict->explanation));
         }
     }
     buffer_add_char(line, '.');
