@@ -1,0 +1,107 @@
+#!/usr/bin/python3
+"""Follows docs/edit.md at a terminal of 80x24, and compares each screen with the page.
+
+After a change to the lab's output, this command writes the new screens into the page:
+
+    REWRITE=yes make test-long ONLY=test_worked_edit
+
+Then read the text below each screen that changed, because it explains the lines of that screen."""
+
+import os
+import re
+import shutil
+import sys
+from pathlib import Path
+
+from edits import apply_edits
+from ordem import ROOT, scratch_folder, wait_until
+from rabbitmq import shared_broker
+from repository_copy import copied_repository, type_in
+from tap import main
+from terminal import Terminal
+
+SOURCE = "parte4-leader/short.c"
+STEP = re.compile(
+    r"^```diff\n(?P<diff>[^`]*)```|^```sh\n(?P<command>.*)\n```\n\n```text\n(?P<screen>[^`]*)```", re.M
+)
+
+# The first attempt breaks total order in `run` only if two writes overlap, which depends on the machine.
+TOTAL_ORDER_OF_RUN = re.compile(r"^  [✓✗] (total order|ordem total)  .*\n( {8}.*\n)?", re.M)
+
+
+def apply_diff(path, diff):
+    old = "".join(re.findall(r"^[ -](.*\n)", diff, re.M))
+    new = "".join(re.findall(r"^[ +](.*\n)", diff, re.M))
+    source = apply_edits(path.read_text(encoding="utf-8"), [(old, new)])
+    path.unlink()  # it is a hard link to the original
+    path.write_text(source, encoding="utf-8")
+
+
+def screen_of(command, folder, locale):
+    """Returns what the terminal shows above the next prompt."""
+    line = f"cd '{folder}' && {command}; echo END; exec cat"
+    settings = {"AMQP_URL": shared_broker().url, "LANG": locale, "LANGUAGE": "", "LC_MESSAGES": ""}
+    with Terminal(80, 24, "sh", "-c", line, **settings) as terminal:
+        wait_until(lambda: "END" in terminal.all(), terminal.all)
+        lines = terminal.all()
+    lines = lines[: lines.index("END")]
+    assert len(lines) <= 23 and max(map(len, lines)) <= 80, lines
+    return "\n".join(lines).strip("\n") + "\n"
+
+
+def comparable(screen):
+    """Counts and ids vary between runs, and with them the places where a line is wrapped."""
+    return re.sub(r"\b[0-9a-f]{8}\b|\d+", "0", TOTAL_ORDER_OF_RUN.sub("", screen)).split()
+
+
+def follow(page, folder, locale):
+    """Makes the page's edits. Yields each step that has a command, with its real screen."""
+    for step in STEP.finditer(page):
+        if step["diff"]:
+            apply_diff(Path(folder, SOURCE), step["diff"])
+        else:
+            yield step, screen_of(step["command"], folder, locale)
+
+
+def check_page(name, locale):
+    path = Path(ROOT, name)
+    page = path.read_text(encoding="utf-8")
+    with copied_repository() as folder:
+        screens = list(follow(page, folder, locale))
+        for command in ("demo", "run"):  # the page shows only `try` after the repair
+            line = f"build/lab {command} parte4 --short"
+            status, printed = type_in(folder, line, AMQP_URL=shared_broker().url)
+            assert status == 0 and "✗" not in printed, printed
+    assert ["✗" in screen for _, screen in screens] == [True, True, True, False], screens
+
+    for step, screen in reversed(screens):
+        if os.environ.get("REWRITE"):
+            page = page[: step.start("screen")] + screen + page[step.end("screen") :]
+            path.write_text(page, encoding="utf-8")
+        else:
+            assert comparable(screen) == comparable(step["screen"]), f"{screen}\n{__doc__}"
+
+
+def test_the_edits_fit_the_program_in_both_languages():
+    english, portuguese = (
+        [step["diff"] or step["command"] for step in STEP.finditer(Path(ROOT, name).read_text("utf-8"))]
+        for name in ("docs/edit.md", "docs/edit.pt-BR.md")
+    )
+    assert english == portuguese
+    with scratch_folder() as folder:
+        source = Path(shutil.copy(Path(ROOT, SOURCE), folder))
+        for diff in (step for step in english if step.startswith("@@")):
+            apply_diff(source, diff)
+
+
+def long_the_page_shows_the_real_screens():
+    check_page("docs/edit.md", "C.UTF-8")
+
+
+def long_the_portuguese_page_shows_the_real_screens():
+    check_page("docs/edit.pt-BR.md", "pt_BR.UTF-8")
+
+
+# No sanitizer: the page shows the ordinary build.
+if __name__ == "__main__":
+    main(sys.modules[__name__])
