@@ -62,10 +62,13 @@ def lazy_short(condition, part="parte3", source=SEQUENCER, edits=()):
     return Program(part, source, "✗✓✓✓✓", [*edits, header, (send, lazy)], True)
 
 
-FORWARDING = [
+LEADER_LISTENS = [
     ("#define EXCHANGE", '#define INBOX "kv4_to_leader"\n#define EXCHANGE'),
-    ('puts(_("Only the leader accepts SET. Type it at the leader."));', "broker_send(INBOX, command);"),
     ("keyboard_open(sequence);", "broker_consume(INBOX, sequence); keyboard_open(sequence);"),
+]
+FORWARDING = [
+    *LEADER_LISTENS,
+    ('puts(_("Only the leader accepts SET. Type it at the leader."));', "broker_send(INBOX, command);"),
 ]
 
 # In the order of the table in docs/languages.md.
@@ -88,6 +91,7 @@ OTHER_RULES = {
 }
 SHORT = {
     "short lamport": Program("parte2", RULES / "short/lamport.c", "✓✓✓✓✓"),
+    "short vector clocks": Program("parte2", RULES / "short/causal.c", "✓✓✓✗✗"),
     "refusing follower": Program("parte4", LEADER, "✓✓✓✓✓"),
     "forwarding follower": Program("parte4", LEADER, "✓✓✓✓✓", FORWARDING),
     "short every second": lazy_short("writes % 2 == 1"),
@@ -119,17 +123,10 @@ LATE_SEND = [
 SUBMIT = "static void submit(cJSON *command)\n{"
 NEW_COMMAND = 'command_new(node_name(), command_string(command, "key"), command_string(command, "value"))'
 OWN_ID = [(SUBMIT, f"{SUBMIT} command = {NEW_COMMAND};")]
-SENDS_GET = [
-    (
-        SUBMIT,
-        SUBMIT
-        + """cJSON *get = command_new(node_name(), "x", "");
-        cJSON_ReplaceItemInObject(get, "command_type", cJSON_CreateString("GET"));
-        broker_send("kv4_reads", get);""",
-    ),
-    ("keyboard_open(sequence);", 'broker_consume("kv4_reads", sequence); keyboard_open(sequence);'),
-]
-READS_AND_FORWARDS = [*SENDS_GET, *FORWARDING]
+GET = """cJSON *get = command_new(node_name(), "x", "");
+    cJSON_ReplaceItemInObject(get, "command_type", cJSON_CreateString("GET")); broker_send(INBOX, get);"""
+SENDS_GET = [(SUBMIT, SUBMIT + GET), *LEADER_LISTENS]
+READS_AND_FORWARDS = [(SUBMIT, SUBMIT + GET), *FORWARDING]
 TICK_AS_HELPER = [
     ("self.sent += 1", "self.tick()"),
     ("    def is_due", "    def tick(self, steps=1):\n        self.sent += steps\n\n    def is_due"),
@@ -233,6 +230,11 @@ def in_play(program, folder):
     check_one_run(program, signs_of(document_of(lab("compare", f"{folder}/out", "--json"))["verdicts"]))
 
 
+def in_race(program, folder):
+    found = document_of(real_lab(folder, "run", *choice(program, folder), "--race", "--ops", "1", "--json"))
+    assert signs_of(found["verdicts"]) == program.truth, found
+
+
 def demo_row(program, folder, *options):
     column = f"{program.part}={program.save(folder)}"
     return document_of(real_lab(folder, "demo", column, "parte1", "--quick", "--json", *options))["rows"][0]
@@ -253,7 +255,9 @@ def in_demo(program, folder):
         check_one_run(program, signs_of(demo_row(program, folder, "--seeds", "1", "--ops", "12")["cells"]))
         return
     status, out, err = real_lab(folder, "demo", *choice(program, folder))
-    if not program.drops_writes:
+    if program.truth.endswith("✗"):
+        assert "✗ the replicas differ" in out, out + err
+    elif not program.drops_writes:
         assert "✓ the replicas agree" in out and "✗" not in out, out + err
     elif has_vanished_write(f"{folder}/out"):
         assert status == 1 and "never sent it" in " ".join(out.split()), out + err
@@ -276,6 +280,10 @@ def test_the_search_tells_a_slow_rule_from_a_lazy_one():
 
 def test_a_short_program_that_drops_writes_passes_no_command():
     check(["short every second"], in_try, in_run_and_compare, in_play)
+
+
+def test_the_race_tells_causal_from_total_order_in_a_short_program():
+    check(["short vector clocks", "short lamport"], in_race)
 
 
 def long_the_textbook_rules():
