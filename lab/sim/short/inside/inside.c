@@ -2,6 +2,7 @@
 #include "lab/sim/short/inside/inside.h"
 
 #include "common/short/short.h"
+#include "lab/sim/harness/crash_report.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -201,6 +202,7 @@ const struct step_event *inside_await_event(uint64_t timer_due_us)
 {
     char byte = 0;
 
+    crash_report_omits_main = true;
     inside_incarnation.mailbox->timer_due_us = timer_due_us;
     if (send(inside_incarnation.socket, &byte, 1, 0) != 1 || read(inside_incarnation.socket, &byte, 1) != 1) {
         _exit(EXIT_FAILURE); /* the engine has ended */
