@@ -127,6 +127,8 @@ def test_wrong_arguments_are_refused():
     expect_usage_error(["demo", "parte2", "--rule", chain], "as an argument")
     expect_usage_error(["run", "paxos", "--rule", chain], "--rule is for")
     expect_usage_error(["try", "parte2", "--expect", "linearizable"], "does not test")
+    expect_usage_error(["try", "parte2", "--expect", "speed"], "gap_free_seq")
+    expect_usage_error(["demo", "parte2", "parte3", "--rule", "absent.c"], "absent.c cannot be read")
 
 
 if __name__ == "__main__":
