@@ -232,6 +232,16 @@ static bool blame_broker(const struct missing *missing)
     return true;
 }
 
+static bool blame_missing_send(const struct missing *missing)
+{
+    if (!command_stayed_local(missing->history, missing->command)) {
+        return false;
+    }
+    verdict_explain(missing->verdict, _(": {1} applied it and never sent it"),
+                    the_writer(missing->record->delivery));
+    return true;
+}
+
 static bool blame_sender(const struct missing *missing)
 {
     uint32_t send = missing->record->send_event;
@@ -326,14 +336,27 @@ static bool blame_kernel(const struct missing *missing)
     return dropped > 0;
 }
 
+/* The warning does not say which message it was. */
+static bool blame_discard(const struct missing *missing)
+{
+    uint32_t warning = missing->history->processes[missing->process].discard_warning;
+
+    if (warning != NAMES_NONE) {
+        buffer_add_format(&missing->verdict->explanation,
+                          _(": the node discarded a message, possibly this command (%.200s)"),
+                          _(history_text(missing->history, warning).bytes));
+    }
+    return warning != NAMES_NONE;
+}
+
 /* ---- all causes ---- */
 
 static bool (*const causes[])(const struct missing *) = {
     /* The logs prove these. */
-    blame_receiver, blame_loss_before_order, blame_loss, blame_late_start, blame_hold, blame_delay,
-    blame_sequencer, blame_absence,
+    blame_missing_send, blame_receiver, blame_loss_before_order, blame_loss, blame_late_start, blame_hold,
+    blame_delay, blame_sequencer, blame_absence,
     /* They only suggest these, and the clauses say so. */
-    blame_kernel, blame_end_in_transit, blame_sender, blame_broker};
+    blame_kernel, blame_end_in_transit, blame_sender, blame_broker, blame_discard};
 
 void explain_loss(struct verdict *verdict, uint32_t process, uint32_t command)
 {

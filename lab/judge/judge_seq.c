@@ -181,8 +181,11 @@ static bool check_incarnation(struct verdict *verdict, const struct incarnation 
             /* The line may have had seq 0, which the reader treats as no seq. */
             whole = false;
         } else if (verdict_break(verdict)) {
-            verdict_explain(verdict, _("{1} delivered {2} without a number"), the_writer(number),
-                            the_command(event->command));
+            verdict_explain(verdict,
+                            verdict->history->commands[event->command].has_seq_zero
+                                ? _("{1} delivered {2} with the number 0, but seq must begin at 1")
+                                : _("{1} delivered {2} without a number"),
+                            the_writer(number), the_command(event->command));
             verdict_cite(verdict, number);
         }
         check_epoch(verdict, &highest_epoch, number);
