@@ -14,6 +14,7 @@
 struct trace_line {
     char node[16], event[24], sender[16], key[16], value[16], seq[16], epoch[16], stamp[48], from[16];
     char receiver[16];
+    char warning[80];   /* why the node drops a message before its rule sees it */
     uint64_t content;   /* a hash of the whole message */
     bool is_repeat;     /* the broker has delivered this message to this node before */
     bool between_rules; /* a message that carries no command of a client */
@@ -48,6 +49,7 @@ static const char *find_verb(const struct trace_line *line)
         {"kill", N_("is killed")},
         {"wipe", N_("loses its disk")},
         {"restart", N_("starts again")},
+        {"ready", N_("joins the group")},
         {"pause", N_("is paused")},
         {"resume", N_("resumes")},
         {"elect", N_("begins to lead")},
@@ -101,6 +103,8 @@ static void describe(struct trace_line *line)
         buffer_add_format(&out, _("installs the state of %s, up to number %s"), line->from, line->seq);
     } else if (is_event(line, "recover") && line->seq[0] != '\0') {
         buffer_add_format(&out, _("asks for the commands from number %s on"), line->seq);
+    } else if (line->warning[0] != '\0') {
+        buffer_add_format(&out, _("discards a message: %s"), _(line->warning));
     } else if (find_verb(line) != NULL) {
         buffer_add_string(&out, find_verb(line));
         add_message(line, &out);
@@ -162,6 +166,8 @@ static struct trace_line read_line(struct text text)
     line.content = hash_message(&object);
     if (is_event(&line, "disconnect")) {
         COPY_FIELD(&object, "reason", line.event);
+    } else if (is_event(&line, "discard") && line.key[0] == '\0') {
+        COPY_FIELD(&object, "message", line.warning);
     } else if (is_event(&line, "complete")) {
         COPY_FIELD(&object, "status", line.event);
     } else if (is_event(&line, "recover")) {
@@ -233,6 +239,17 @@ static bool is_brokers_repeat(const struct trace *trace, const struct trace_line
     return sends > 0 && receipts >= sends;
 }
 
+/* For a line "ready": true if a node starts for the first time, after the others have begun to work. */
+static bool joins_late(const struct trace *trace, const struct trace_line *line)
+{
+    for (size_t i = 0; i < trace->count; i++) {
+        if (is_event(&trace->lines[i], "restart") && strcmp(trace->lines[i].node, line->node) == 0) {
+            return false;
+        }
+    }
+    return trace->count > 0 && strncmp(line->node, "node", strlen("node")) == 0;
+}
+
 /* Leaves out the start of the processes, the line after "duplicate", and repeated requests. */
 static struct trace read_trace(struct text log)
 {
@@ -241,7 +258,8 @@ static struct trace read_trace(struct text log)
 
     while (log.length > 0) {
         struct trace_line line = read_line(text_take(&log, '\n'));
-        bool is_start = trace.count == 0 && is_event(&line, "recover elect");
+        bool is_start = is_event(&line, "ready") ? !joins_late(&trace, &line)
+                                                 : trace.count == 0 && is_event(&line, "recover elect");
         bool is_repetition = follows_duplicate || repeats_request(&trace, &line);
         if (is_event(&line, "trigger") && line.value[0] != '\0' && trace.count > 0 &&
             is_event(&trace.lines[trace.count - 1], "request")) {
@@ -323,7 +341,7 @@ static enum line_rank rank_line(const struct trace *trace, size_t at, const stru
     if (is_event(line, "receive")) {
         return (involved || trace->has_rule_messages) && !has_effect ? RANK_IDLE_RECEIPT : RANK_NEVER_SHOWN;
     }
-    if (is_event(line, "deliver hold discard recover")) {
+    if (is_event(line, "deliver hold discard recover ready")) {
         return involved ? RANK_DECISION : RANK_NEVER_SHOWN;
     }
     return RANK_ESSENTIAL;

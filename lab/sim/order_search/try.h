@@ -61,6 +61,7 @@ struct try_trial {
     const struct try_run *replay; /* the steps to repeat; impossible ones are skipped */
     struct try_path *path;        /* the branch to follow */
     void (*on_line)(struct text); /* gets each log line; may be NULL */
+    const char *lacking_state;    /* a field that the rule's program has reported in no run so far; or NULL */
 
     struct try_result {
         bool endless;        /* the run was cut off, because it had too many steps or log lines */

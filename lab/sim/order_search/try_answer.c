@@ -4,6 +4,7 @@
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
 #include "lab/rule/rule_program.h"
+#include "lab/rule/rule_source.h"
 #include "lab/rule/rule_watch.h"
 #include "lab/sim/harness/checks.h"
 #include "lab/sim/order_search/log_trace.h"
@@ -19,10 +20,33 @@
 #define CRASH_LINES 6  /* the steps that are shown before a crash */
 #define TITLE_WIDTH 21 /* columns of the longest title of a guarantee, in Portuguese */
 
+/* Without these fields a node cannot recover, or never leads. A run without progress then shows no mistake of
+ * the algorithm. An endless run still does. */
+static bool lacks_basic_state(const struct search *search)
+{
+    const char *lacking = search->shared->trial.lacking_state;
+
+    return lacking != NULL && text_is_one_of(text_of(lacking), "next_seq leading") && search->endless == 0;
+}
+
+static const char *describe_lacking_state(const struct search *search)
+{
+    static char sentence[SHORT_STRING_MAX];
+
+    return string_format(
+        sentence,
+        _("The rule never reports %s, and its node needs that state. In Python it is an attribute "
+          "of that name, and in Java a key of state()."),
+        search->shared->trial.lacking_state);
+}
+
 enum outcome answer_outcome(const struct search *search)
 {
-    enum outcome outcome = search->counts[FINDING_PROBLEM].broken > 0 ? OUTCOME_VIOLATED : OUTCOME_HOLDS;
+    enum outcome outcome = OUTCOME_HOLDS;
 
+    if (search->counts[FINDING_PROBLEM].broken > 0) {
+        outcome = lacks_basic_state(search) ? OUTCOME_UNKNOWN : OUTCOME_VIOLATED;
+    }
     for (unsigned g = 0; g < GUARANTEE_STORE_END && outcome != OUTCOME_VIOLATED; g++) {
         if (search_is_promised(search, g) && try_outcome(search->counts[g]) != OUTCOME_HOLDS) {
             outcome = try_outcome(search->counts[g]);
@@ -39,6 +63,17 @@ static const char *never_called(struct search *search, enum rule_function functi
     unsigned functions = search->task->functions | TRY_BIT(RULE_SUBMIT) | TRY_BIT(RULE_RECEIVE);
 
     return (functions & ~checks_called & TRY_BIT(function)) != 0 ? names[function] : NULL;
+}
+
+/* Returns that name as the rule's language spells it. */
+static const char *in_rules_language(const struct search *search, const char *function)
+{
+    bool is_in_c = getenv(TRY_FILE_VARIABLE) != NULL || getenv(RULE_PROGRAM_VARIABLE) == NULL;
+
+    if (rule_source_language(search->rule) == RULE_IN_JAVA && strcmp(function, "order_give_up") == 0) {
+        return "giveUp";
+    }
+    return is_in_c ? function : function + strlen("order_");
 }
 
 /* From the most important kind of finding to the least. */
@@ -62,7 +97,7 @@ static unsigned choose_finding(struct search *search)
     for (unsigned f = 0; f <= FINDING_PROBLEM; f++) {
         const struct try_run *run = &search->smallest[f];
         size_t effort = trial_effort(run) + (f == GUARANTEE_TOTAL ? 0 : run->count);
-        if (search->counts[f].broken == 0) {
+        if (search->counts[f].broken == 0 || (f == FINDING_PROBLEM && lacks_basic_state(search))) {
             continue;
         }
         bool is_first = chosen == FINDINGS || rank_of(search, f) < rank_of(search, chosen);
@@ -249,12 +284,18 @@ void answer_print_text(struct search *search)
     }
     for (enum rule_function function = 0; function < RULE_FUNCTIONS; function++) {
         if (never_called(search, function) != NULL) {
-            fprintf(out, _("    Not tested: no run called %s.\n"), never_called(search, function));
+            fprintf(out, _("    Not tested: no run called %s.\n"),
+                    in_rules_language(search, never_called(search, function)));
         }
     }
     if (answer_outcome(search) == OUTCOME_HOLDS) {
         print_success(search);
-    } else if (answer_outcome(search) == OUTCOME_UNKNOWN) {
+    } else if (search->shared->trial.lacking_state != NULL) {
+        page_print(&search->page, STYLE_DOUBT, "\n  ? ");
+        page_print_wrapped(&search->page, text_of(describe_lacking_state(search)), 4, 4);
+        fputc('\n', out);
+    }
+    if (answer_outcome(search) == OUTCOME_UNKNOWN && !lacks_basic_state(search)) {
         print_no_verdict(search);
     }
     bool is_as_expected = getenv(TRY_EXPECT_VARIABLE) != NULL && answer_outcome(search) == OUTCOME_HOLDS;
@@ -295,7 +336,9 @@ void answer_print_json(struct search *search)
     }
     if (search->counts[FINDING_PROBLEM].broken > 0) {
         search_replay_smallest(search, FINDING_PROBLEM);
-        cJSON_AddStringToObject(answer, "problem", _(search->shared->trial.result.problem));
+        cJSON_AddStringToObject(answer, "problem",
+                                lacks_basic_state(search) ? describe_lacking_state(search)
+                                                          : _(search->shared->trial.result.problem));
     }
     cJSON *functions = cJSON_AddArrayToObject(answer, "never_called");
     for (enum rule_function function = 0; function < RULE_FUNCTIONS; function++) {
