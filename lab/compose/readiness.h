@@ -12,7 +12,7 @@ struct readiness {
     const struct part_plan *plan;
     const char *folder; /* the group's */
     const struct arguments *members;
-    int64_t printed_us;  /* the time of the members' latest line above the level debug */
+    int64_t printed_us;  /* the time of the members' latest line above the level debug, logged or due */
     bool has_set_clocks; /* the chat has finished a round of Berkeley's algorithm */
 
     /* Private. */

@@ -32,10 +32,29 @@ static void replace_store(struct replica_values *table, size_t replica, bool is_
                           const struct log_record *line)
 {
     table->replicas[replica].lacks_other_keys = is_empty;
+    table->replicas[replica].seq = LOG_RECORD_NO_NUMBER;
     for (size_t i = 0; i < table->key_count; i++) {
         table->keys[i].values[replica].state = is_empty ? VALUE_NOT_SET : VALUE_UNKNOWN;
         mark_changed(table, &table->keys[i], line);
     }
+}
+
+/* A snapshot has the values of the peer that sent it, if that peer has delivered nothing since. */
+static void install_snapshot(struct replica_values *table, size_t replica, const struct log_record *line)
+{
+    replace_store(table, replica, line->keys == 0, line);
+    for (size_t r = 0; r < table->replica_count; r++) {
+        const struct watched_replica *peer = &table->replicas[r];
+        if (text_is(line->from, peer->name) && peer->seq == line->installed_seq &&
+            peer->epoch == line->epoch) {
+            table->replicas[replica].lacks_other_keys = peer->lacks_other_keys;
+            for (size_t i = 0; i < table->key_count; i++) {
+                table->keys[i].values[replica] = table->keys[i].values[r];
+            }
+        }
+    }
+    table->replicas[replica].seq = line->installed_seq;
+    table->replicas[replica].epoch = line->epoch;
 }
 
 /* Returns the place of the key that was written longest ago. */
@@ -77,6 +96,8 @@ static void add_delivery(struct replica_values *table, size_t replica, const str
         replace_store(table, replica, false, line);
     }
     table->replicas[replica].deliveries = line->ordem_local;
+    table->replicas[replica].seq = line->seq;
+    table->replicas[replica].epoch = line->epoch;
     if (!text_is(line->command_type, "SET")) {
         return;
     }
@@ -99,7 +120,7 @@ void replica_values_add(struct replica_values *table, const struct log_record *l
             table->replicas[r].deliveries = 0;
             replace_store(table, r, true, line);
         } else if (text_is(line->event, "recover") && line->installed_seq != LOG_RECORD_NO_NUMBER) {
-            replace_store(table, r, line->keys == 0, line);
+            install_snapshot(table, r, line);
         } else if (text_is(line->event, "deliver")) {
             add_delivery(table, r, line);
         }

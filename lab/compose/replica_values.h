@@ -30,6 +30,7 @@ struct watched_key {
 struct watched_replica {
     const char *name;
     int64_t deliveries;    /* its latest ordem_local */
+    int64_t seq, epoch;    /* of the latest command in its store; LOG_RECORD_NO_NUMBER if unknown */
     bool lacks_other_keys; /* the log shows that it holds no key outside the list */
 };
 

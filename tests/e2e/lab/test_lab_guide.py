@@ -226,6 +226,14 @@ def test_a_value_that_the_log_does_not_show_is_omitted():
         guide.ends_with("y is 5  (down)  (down)", "? fewer than two replicas are running")
 
 
+def test_a_snapshot_has_the_values_of_its_sender_unless_that_peer_has_moved_on():
+    snapshot = {"event": "recover", "installed_seq": 1, "keys": 1, "from": "node1"}
+    with played() as guide:
+        guide.log(guide.delivery("node1", "x", "1") | {"seq": 1}, snapshot | {"node": "node2"})
+        guide.log(guide.delivery("node1", "x", "2") | {"seq": 2}, snapshot | {"node": "node3"})
+        guide.ends_with("x is 2  x is 1  x: ?", "✗ the replicas differ now")
+
+
 def test_of_many_keys_the_guide_shows_a_few_and_claims_nothing_about_a_forgotten_one():
     with played() as guide:
         writes = [guide.delivery(name, f"k{key}", "a") | UNDER_LOAD for key in range(4000) for name in NODES]
@@ -297,6 +305,18 @@ def test_the_guide_of_parte3_waits_for_the_replay_after_a_restart():
                 assert [event["seq"] for event in folder.events("deliver")] == [1, 2]
             finally:
                 guide.terminate()
+
+
+def test_the_guide_prints_its_steps_after_a_delayed_message_has_arrived():
+    with Folder() as folder, Guide(folder, "parte1", *NODES) as guide:
+        guide.start(*NODES[:2])
+        sent = datetime.datetime.now(datetime.timezone.utc)
+        guide.log(
+            {"ts": sent.isoformat(), "node": "node1", "event": "fault", "fault": "delay", "delay_ms": 2000}
+        )
+        guide.start(NODES[2])
+        guide.steps()
+        assert datetime.datetime.now(datetime.timezone.utc) > sent + datetime.timedelta(seconds=2)
 
 
 def test_the_guide_names_a_member_that_has_exited():
