@@ -49,8 +49,10 @@ def screen_of(command, folder, locale):
     return "\n".join(lines).strip("\n") + "\n"
 
 
-def comparable(screen):
-    """Counts and ids vary between runs, and with them the places where a line is wrapped."""
+def comparable(command, screen):
+    """In `run`, counts and ids vary, and with them the places where a line is wrapped."""
+    if not command.startswith("build/lab run"):
+        return screen
     return re.sub(r"\b[0-9a-f]{8}\b|\d+", "0", TOTAL_ORDER_OF_RUN.sub("", screen)).split()
 
 
@@ -79,7 +81,8 @@ def check_page(name, locale):
             page = page[: step.start("screen")] + screen + page[step.end("screen") :]
             path.write_text(page, encoding="utf-8")
         else:
-            assert comparable(screen) == comparable(step["screen"]), f"{screen}\n{__doc__}"
+            real, shown = (comparable(step["command"], each) for each in (screen, step["screen"]))
+            assert real == shown, f"{screen}\n{__doc__}"
 
 
 def test_the_edits_fit_the_program_in_both_languages():
