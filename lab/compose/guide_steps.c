@@ -9,7 +9,7 @@
 #define PAXOS_PAGE_PORT      8501
 #define PAXOS_PROPOSERS_PORT 8000
 
-/* The shell fills in the timestamp. A proposer takes a command with a used timestamp for a retry. */
+/* The shell fills in a new timestamp each time, because a proposer treats a repeated one as a retry. */
 #define PAXOS_WRITE                                                                                          \
     "'{\"clientId\":\"me\",\"timestamp\":'$(date "                                                           \
     "+%s)',\"operation\":\"SET\",\"resource\":\"x\",\"data\":\"1\"}'"
@@ -36,7 +36,7 @@ void guide_suggest(const char *purpose, const char *command)
     print_command(command);
 }
 
-/* Without such a replica, as in the chat, the service chooses. */
+/* Prints the command that opens a prompt at that replica. The chat's client needs no replica's name. */
 static void print_prompt(const struct guide_steps *steps, size_t replica)
 {
     if (steps->prompt != NULL) {
@@ -74,7 +74,7 @@ static void print_restart(const struct guide_steps *steps, const char *setting)
 
 /* ---- the experiments ---- */
 
-/* A person types too slowly to race on a good network. */
+/* The race begins with a restart with LAG_MS, because a person types too slowly for a fast network. */
 static void print_race_by_hand(const struct guide_steps *steps)
 {
     if (!is_set("LAG_MS")) {
