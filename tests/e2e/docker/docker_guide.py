@@ -26,6 +26,7 @@ PROJECTS = [
 # The Portuguese runs also move the ports.
 SETTINGS = ["LANG=C.UTF-8", "LANG=pt_BR.UTF-8 PORTS=300 PORT_PREFIX=1"]
 PROMPT = r">$"
+PASSWORDS = {"register": 2, "login": 1}  # how often the chat on a shared volume asks for one
 
 
 class Teacher:
@@ -87,15 +88,18 @@ class Teacher:
         follower.type("SET x 2")
         self.check(line, self.sees(follower, r'(?s)x = "1".*kv4_leader:50071'), follower)
 
+    def type_passwords(self, client, command):
+        for question in range(1, PASSWORDS[command.split()[0]] + 1):
+            self.sees(client, rf"{command}(\n.*:){{{question}}}\Z")
+            client.type("a secret of ana")
+        self.sees(client, r">\Z")
+
     def post(self, line, session):
         client = self.prompts[0]
         for typed in session:
             client.type(typed)
-            if typed.split()[0] in ("register", "login") and " -f " in line:
-                while self.sees(client, r"[:>]\Z")[0] == ":":
-                    before = client.text()
-                    client.type("a secret of ana")
-                    eventually(lambda: client.text() != before)
+            if " -f " in line and typed.split()[0] in PASSWORDS:
+                self.type_passwords(client, typed)
         client.type("history sala")
         self.check(
             f"{line}: {session[-1]}", self.sees(client, f"ana: {session[-1].split(' ', 2)[2]}"), client
