@@ -100,10 +100,20 @@ static void show_ends_of_line(struct text line)
     show_row(STRING_OF("%.*s…%.*s", (int)start.length, start.bytes, (int)line.length, line.bytes));
 }
 
+static size_t count_lines(struct text text)
+{
+    size_t count = 0;
+
+    for (; text.length > 0; count++) {
+        text_take(&text, '\n');
+    }
+    return count;
+}
+
 static void show_lines(struct text content)
 {
     struct text rest = text_trim(content);
-    size_t left = trace_count_lines(rest);
+    size_t left = count_lines(rest);
 
     if (left > LINES_MAX) {
         TELL("", "  | …");

@@ -40,16 +40,6 @@ static void tell_printed(unsigned process, struct text line, bool explains_end)
     }
 }
 
-size_t trace_count_lines(struct text text)
-{
-    size_t count = 0;
-
-    for (; text.length > 0; count++) {
-        text_take(&text, '\n');
-    }
-    return count;
-}
-
 /* Reads a line of crash_report.c, such as "short.c:57: receive()". Returns false for another line. */
 static bool read_frame(struct text line, struct text *number, struct text *function)
 {
@@ -69,6 +59,17 @@ static bool is_frame(struct text line)
     return read_frame(line, &number, &function);
 }
 
+/* Counts the lines that the program itself has printed. */
+static size_t count_printed_lines(struct text output)
+{
+    size_t count = 0;
+
+    while (output.length > 0) {
+        count += !is_frame(text_take(&output, '\n'));
+    }
+    return count;
+}
+
 void trace_tell_output(unsigned process)
 {
     struct buffer output = {0};
@@ -80,13 +81,14 @@ void trace_tell_output(unsigned process)
     struct text rest = buffer_text(&output);
     bool has_ended = !is_running(process) && !mailbox->has_killed_itself;
 
-    for (size_t left = trace_count_lines(rest); left > 0; left--) {
+    for (size_t left = count_printed_lines(rest); left > 0;) {
         bool follows_acts = rest.length <= process_printed_after_acts();
         struct text line = text_take(&rest, '\n');
         bool explains_end = has_ended && left <= LAST_WORDS && follows_acts && line.length > 0;
 
         if (!is_frame(line)) {
             tell_printed(process, line, explains_end);
+            left--;
         }
     }
     buffer_free(&output);
