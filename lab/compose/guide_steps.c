@@ -107,14 +107,17 @@ static void print_write_by_curl(const char *leader)
                             PAXOS_WRITE));
 }
 
+/* The client's commands are the same in every language. Only a chat with passwords needs the first one. */
 static void print_post(const struct guide_steps *steps)
 {
+    static const char *const session[] = {"register ana", "login ana", "create sala", "pub sala bom dia"};
     bool has_passwords = text_is_caseless(text_of(config_text("ACCOUNTS", "none")), "passwords");
 
     guide_print_sentence(_("Open a client. Post before and after the stop:"));
     print_prompt(steps, 0);
-    printf("    %slogin ana\n    create sala\n    pub sala bom dia\n",
-           has_passwords ? "register ana\n    " : "");
+    for (size_t i = has_passwords ? 0 : 1; i < COUNT_OF(session); i++) {
+        printf("    %s\n", session[i]);
+    }
 }
 
 /* `verb` is "stop" or "start". The chat's Compose files put "chat_" before the name of each container. */
