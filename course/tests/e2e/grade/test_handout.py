@@ -63,8 +63,8 @@ def borrow_build(folder):
     build = os.path.dirname(write(folder, ".ordem/build/complete", ""))
     shutil.copy(program("lab"), build)
     os.link(f"{build}/lab", f"{build}/grader")
-    for library in glob.glob(f"{ROOT}/build/*.a"):
-        os.symlink(library, f"{build}/{os.path.basename(library)}")
+    for built in [*glob.glob(f"{ROOT}/build/*.a"), f"{ROOT}/build/include"]:
+        os.symlink(built, f"{build}/{os.path.basename(built)}")
 
 
 def gradescope(folder, name, code):
