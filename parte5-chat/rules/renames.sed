@@ -1,1 +1,0 @@
-../../common/legacy/renames.sed
