@@ -321,7 +321,9 @@ def test_the_guide_prints_its_steps_after_a_delayed_message_has_arrived():
 
 def test_the_guide_names_a_member_that_has_exited():
     with Folder() as folder, Group(**folder.settings) as group, Guide(folder, "parte1", *NODES) as guide:
-        group.start_many(2)[1].kill()
+        nodes = group.start_many(2)
+        wait_until(lambda: len(folder.events("start")) == 2, "both nodes in the group's log")
+        nodes[1].kill()
         guide.ends_with("docker compose up")
         assert guide.text().startswith("Exited: node2.\n")
 
