@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The Compose service guide, without Docker: its steps, and the replicas' values that it prints afterwards."""
+"""The Compose service guide, without Docker: its steps, and then the replicas' values."""
 
 import contextlib
 import datetime
