@@ -40,7 +40,7 @@ all_groups := $(edit_groups) languages browser
 .PHONY: sim test-docker test-seeds fuzz bench
 tested-programs: $(programs) $(group_lab) $(tool_programs) $(try_libraries)
 tested-programs: $(try_parts:%=$(OUT)/%-program) # or else two tests might build one at the same time
-test-programs test test-quick test-plain test-sample test-long test-seeds: tested-programs
+test-programs test-quick test-plain test-sample test-long test-seeds: tested-programs
 test-programs test-quick: $(c_tests)
 test-programs: setup_groups = $(edit_groups)
 test-quick test-plain test-sample test-long test-seeds: setup_groups = $(all_groups)
