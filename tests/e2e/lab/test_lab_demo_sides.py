@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -50,7 +51,8 @@ def show(*parts, options=(), **settings):
         status, out, err = lab("demo", *parts, *options, "--out", folder, **settings)
         assert status == 0, out + err
         assert Path(folder, "report.html").read_text().count('-0">') == len(parts), "a run for each part"
-    lines = out.replace(folder, "").replace(program("lab"), "build/lab").splitlines()  # as a user types it
+    as_typed = out.replace(shlex.quote(program("lab")), "build/lab")
+    lines = as_typed.replace(folder, "").splitlines()
     assert len(lines) <= 23 and max(map(len, lines)) < 80 and "…" not in out, out
     return out
 
