@@ -7,7 +7,6 @@ import functools
 import json
 import os
 import re
-import shlex
 import shutil
 import signal
 import subprocess
@@ -20,7 +19,7 @@ from pathlib import Path
 
 from browser import shared_browser
 from logs import read_log
-from ordem import LIMIT, ROOT, alive, expect_usage_error, lab, program, scratch_folder, wait_until
+from ordem import LIMIT, ROOT, alive, as_typed, expect_usage_error, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from tap import main
 from terminal import Terminal
@@ -246,7 +245,7 @@ def long_the_table_and_the_next_step_fit_one_screen():
         with scratch_folder() as path:
             options = "--quick", "--out", path
             status, out, _ = lab("demo", *options, AMQP_URL=shared_broker().url, LC_ALL=language)
-        lines = out.replace(path, "").replace(shlex.quote(program("lab")), "build/lab").splitlines()
+        lines = as_typed(out).replace(path, "").splitlines()
         assert max(map(len, lines)) <= 80 and lines[-1].endswith("build/lab demo parte2 parte3"), out
         assert (status == 0 and len(lines) <= 23) or "\n  ? " in out, out  # a slow machine adds reasons
 

@@ -4,14 +4,13 @@
 import json
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 from logs import read_log
-from ordem import LIMIT, ROOT, expect_usage_error, lab, program, scratch_folder, wait_until
+from ordem import LIMIT, ROOT, as_typed, expect_usage_error, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
@@ -51,8 +50,7 @@ def show(*parts, options=(), **settings):
         status, out, err = lab("demo", *parts, *options, "--out", folder, **settings)
         assert status == 0, out + err
         assert Path(folder, "report.html").read_text().count('-0">') == len(parts), "a run for each part"
-    as_typed = out.replace(shlex.quote(program("lab")), "build/lab")
-    lines = as_typed.replace(folder, "").splitlines()
+    lines = as_typed(out).replace(folder, "").splitlines()
     assert len(lines) <= 23 and max(map(len, lines)) < 80 and "…" not in out, out
     return out
 

@@ -92,6 +92,12 @@ def early_exit(name, process, screen):
     return kind(f"{name} ended with {process.returncode}: {screen}")
 
 
+def as_typed(output):
+    """Replaces the lab's absolute path, quoted or not, by the one that a user types."""
+    quoted = "'" + program("lab").replace("'", r"'\''") + "'"
+    return output.replace(quoted, "build/lab").replace(program("lab"), "build/lab")
+
+
 def lab(*arguments, input=None, cwd=None, path=None, **environment):
     """Runs lab; returns its exit status, standard output and standard error."""
     done = subprocess.run(
