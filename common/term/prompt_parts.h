@@ -1,4 +1,4 @@
-/* What the files of the prompt share. prompt.c chooses the source of the lines. */
+/* Declarations for the files of the prompt. prompt.c chooses the source of the lines. */
 #ifndef ORDEM_PROMPT_PARTS_H
 #define ORDEM_PROMPT_PARTS_H
 
