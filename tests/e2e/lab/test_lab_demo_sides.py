@@ -50,7 +50,8 @@ def show(*parts, options=(), **settings):
         status, out, err = lab("demo", *parts, *options, "--out", folder, **settings)
         assert status == 0, out + err
         assert Path(folder, "report.html").read_text().count('-0">') == len(parts), "a run for each part"
-    lines = as_typed(out).replace(folder, "").splitlines()
+    out = as_typed(out)
+    lines = out.replace(folder, "").splitlines()
     assert len(lines) <= 23 and max(map(len, lines)) < 80 and "…" not in out, out
     return out
 
