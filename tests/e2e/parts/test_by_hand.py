@@ -16,7 +16,8 @@ from ports import reserved_port
 from rabbitmq import Broker, shared_broker
 from tap import main
 
-PARTS = ("parte1", "parte2", "parte3", "parte4")
+# The process that the test kills in each part. It sends the write.
+VICTIMS = {"parte1": "node1", "parte2": "node1", "parte3": "sequencer", "parte4": "leader"}
 
 
 def start_members(lines, shell, stack):
@@ -40,7 +41,7 @@ def start_members(lines, shell, stack):
     return members
 
 
-def follow_recipe(page, folder, stack, start_broker, kills):
+def follow_recipe(page, folder, stack, start_broker, victim):
     """Other tests run at the same time, so the recipe gets free ports."""
     recipe, compare = re.findall(r"```sh\n(.*?)\n```", page, re.S)[:2]
     ports = {
@@ -64,10 +65,9 @@ def follow_recipe(page, folder, stack, start_broker, kills):
     wait_until(lambda: all(applied.search(log.read_text()) for log in replicas), "the write")
     assert all(line.get("seq", 1) == 1 for log in replicas for line in read_log(log, "deliver")), "old data"
 
-    if kills:
-        option, name = re.search(r"`(--killed (\w+))`", page).groups()
-        compare += f" {option}"
-        (log,) = [log for log in members if log.stem == name]
+    if victim is not None:
+        compare += f" --killed {victim}"
+        (log,) = [log for log in members if log.stem == victim]
         wait_until(lambda: read_log(log, "send"), "the write in the log of that process")
         members[log].kill()
         members.pop(log).wait(LIMIT)
@@ -85,16 +85,16 @@ def check_recipe(part, start_broker):
         Path(folder, "build").mkdir()
         for name in (part, "lab"):
             Path(folder, "build", name).symlink_to(program(name))
-        for kills in (False, False, True):
+        for victim in (None, None, VICTIMS[part]):
             with contextlib.ExitStack() as stack:
-                done = follow_recipe(page, Path(folder), stack, start_broker, kills)
+                done = follow_recipe(page, Path(folder), stack, start_broker, victim)
             assert done.returncode == 0 and "✓ convergence" in done.stdout, (part, done)
             assert "? " not in done.stdout, (part, done)
 
 
 def test_each_recipe_gets_a_verdict_twice_and_after_a_kill():
     """New queues at the shared broker stand for the recipe's new broker."""
-    for part in PARTS:
+    for part in VICTIMS:
         check_recipe(part, lambda _: {"AMQP_URL": shared_broker().url, "QUEUE_SUFFIX": uuid.uuid4().hex})
 
 
