@@ -1,4 +1,4 @@
-"""Wrong: the top node leads at first; two seconds after a suspicion, any node takes the lead."""
+"""Wrong: the top node leads at first; five seconds after a suspicion, any node takes the lead."""
 import json
 import os
 import socket
@@ -15,4 +15,4 @@ def follow(node):
 
 follow(top)
 for _ in sys.stdin:
-    threading.Timer(2, follow, [me]).start()
+    threading.Timer(5, follow, [me]).start()
