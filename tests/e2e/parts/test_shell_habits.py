@@ -216,8 +216,10 @@ def ctrl_d(shell):
 
 
 def closed_terminal(shell):
+    """LeakSanitizer stops an exiting process with SIGSTOP. A closed terminal also sends SIGCONT, which can
+    discard that signal, and then the sanitizer waits forever. The habits with Ctrl-C check for leaks."""
     log = shell.folder / "log.jsonl"
-    shell.start(f"LOG_FILE={log} {{}}")
+    shell.start(f"LSAN_OPTIONS=detect_leaks=0 LOG_FILE={log} {{}}")
     shell.read(shell.tested.greeting)
     shell.ask()
     shell.hang_up()
