@@ -215,16 +215,24 @@ def ctrl_d(shell):
     shell.leave(CTRL_D)
 
 
-def closed_terminal(shell):
-    """LeakSanitizer stops an exiting process with SIGSTOP. A closed terminal also sends SIGCONT, which can
-    discard that signal, and then the sanitizer waits forever. The habits with Ctrl-C check for leaks."""
+def close_terminal(shell, habit):
     log = shell.folder / "log.jsonl"
-    shell.start(f"LSAN_OPTIONS=detect_leaks=0 LOG_FILE={log} {{}}")
+    shell.start(f"LOG_FILE={log} {habit}")
     shell.read(shell.tested.greeting)
     shell.ask()
     shell.hang_up()
     shell.await_end()
     assert len(read_log(log, "stop")) == len(read_log(log, "start")), shell.file("log.jsonl")
+
+
+def closed_terminal(shell):
+    """The kernel sends SIGCONT when the shell exits. That can discard the SIGSTOP of LeakSanitizer, which
+    then waits forever. So the next habit, which has no shell, checks for leaks."""
+    close_terminal(shell, "LSAN_OPTIONS=detect_leaks=0 {}")
+
+
+def closed_terminal_after_exec(shell):
+    close_terminal(shell, "exec {}")
 
 
 def dumb_terminal(shell):
@@ -234,7 +242,7 @@ def dumb_terminal(shell):
 
 
 HABITS = [pipe, pipe_without_enter, file, grep, head, background, background_on_the_screen, nohup, suspend]
-HABITS += [kill_in_the_background, ctrl_d, closed_terminal, dumb_terminal]
+HABITS += [kill_in_the_background, ctrl_d, closed_terminal, closed_terminal_after_exec, dumb_terminal]
 
 
 def try_habits(tested, habits=HABITS):
