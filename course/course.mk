@@ -17,8 +17,8 @@ $(OUT)/libtry-parte2.a: | $(wildcard $(course_library))
 # Skeletons and solutions in C include their library, or the "order.h" of Parte 2. They need not use each parameter
 # of an event, and the rule of Paxos that an exercise completes declares its functions.
 lint_of_exercises = $(foreach folder,exercises course/tests/exercises,build/lint/$(folder)/$(1)%.ok)
-build/lint/exercises/%/rule/order.ok build/lint/course/tests/exercises/%.ok: CPPFLAGS += -iquote parte2-multipub
-$(call lint_of_exercises): CPPFLAGS += -iquote exercises/lib/c
+build/lint/exercises/%/rule/order.ok build/lint/course/tests/exercises/%.ok: ALL_CPPFLAGS += -iquote parte2-multipub
+$(call lint_of_exercises): ALL_CPPFLAGS += -iquote exercises/lib/c
 $(call lint_of_exercises): warnings += -Wno-unused-parameter
 $(call lint_of_exercises,paxos-): warnings += -Wno-missing-prototypes
 

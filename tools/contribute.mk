@@ -28,12 +28,12 @@ pictures: $(programs) ## regenerates docs/pictures, from real runs (needs Chromi
 # clang-tidy's count of suppressed warnings.
 build/lint/%.ok: %.c .clang-tidy
 	$(Q)mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) $(warnings) -Wformat=2 -Werror -MMD -MP -MF build/lint/$*.d -MT $@ -fsyntax-only $<
-	$(Q)clang-tidy --quiet $< -- $(CPPFLAGS) $(tidy_flags) -std=c11 2>/dev/null
+	$(Q)$(CC) $(ALL_CPPFLAGS) $(warnings) -Wformat=2 -Werror -MMD -MP -MF build/lint/$*.d -MT $@ -fsyntax-only $<
+	$(Q)clang-tidy --quiet $< -- $(ALL_CPPFLAGS) $(tidy_flags) -std=c11 2>/dev/null
 	$(Q)touch $@
 
 # These files include the "order.h" of a part.
 build/lint/lab/sim/harness/%.ok build/lint/lab/rule/host/%.ok build/lint/lab/sim/parts/inside.ok: \
-	CPPFLAGS += -iquote parte4-leader -DPART=parte4
-build/lint/examples/%.ok: CPPFLAGS += -iquote parte2-multipub
-build/lint/lab/lesson/nodes/%.ok: CPPFLAGS += -iquote parte3-sequencer -DPART=parte3
+	ALL_CPPFLAGS += -iquote parte4-leader -DPART=parte4
+build/lint/examples/%.ok: ALL_CPPFLAGS += -iquote parte2-multipub
+build/lint/lab/lesson/nodes/%.ok: ALL_CPPFLAGS += -iquote parte3-sequencer -DPART=parte3

@@ -35,5 +35,5 @@ build/windows/obj/lab.res: $(windows_port)/lab.rc $(windows_port)/lab.manifest |
 -include $(wildcard $(windows_objects:.o=.d))
 
 build/lint/$(windows_port)/%.ok: CC = $(MINGW)-gcc
-build/lint/$(windows_port)/%.ok: CPPFLAGS = $(windows_flags)
+build/lint/$(windows_port)/%.ok: ALL_CPPFLAGS = $(windows_flags)
 build/lint/$(windows_port)/%.ok: tidy_flags = --target=$(MINGW) --sysroot=/usr/$(MINGW)

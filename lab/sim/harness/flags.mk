@@ -3,18 +3,15 @@
 flags_file := $(OUT)/include/flags.sh
 
 # A script chooses its own macros, optimisation and warnings, because verdicts depend on them.
-header_flags = $(filter-out -D% -O% -W%,$(given_CPPFLAGS)) $(library_cflags)
-link_flags = $(LDFLAGS) $(filter-out -l%,$(library_libs))
+header_flags = $(filter-out -D% -O% -W%,$(chosen_CPPFLAGS)) $(library_cflags)
+link_flags = $(chosen_LDFLAGS) $(filter-out -l%,$(library_libs))
 link_names_of = $(shell $(pkg_config) --silence-errors --libs-only-l $(1))
 short_case = $(1)) short_files='$(call short_files_of,$(1))' \
 	short_libraries='$(call link_names_of,$(call short_libraries_of,$(1)))' ;;
 
-# Each library of a script needs the core. A read-only clone keeps the flags of its owner.
+# Each library of a script needs the core.
 $(core_library): | $(flags_file)
-ifneq ($(PKG_CONFIG_PATH),$(stored_PKG_CONFIG_PATH))
-.PHONY: $(if $(shell test -w $(OUT) && echo yes),$(flags_file))
-endif
-$(flags_file): $(compiler) lab/sim/harness/flags.mk common/build.mk common/short/short.mk | ready
+$(flags_file): $(compiler) $(linker) lab/sim/harness/flags.mk common/build.mk common/short/short.mk | ready
 	$(Q)mkdir -p $(@D) && printf '%s\n' \
 		$(call quote,compiler_of_make=$(call quote,$(chosen_CC))) \
 		$(call quote,with_headers() { "$$@" $(header_flags); }) \
@@ -23,4 +20,3 @@ $(flags_file): $(compiler) lab/sim/harness/flags.mk common/build.mk common/short
 		'choose_short() { case $$1 in' \
 		$(foreach model,parte1 parte5 paxos *,$(call quote,$(call short_case,$(model)))) \
 		'esac; }' >$@.$$$$ && mv $@.$$$$ $@
-	$(Q)printf %s $(call quote,$(PKG_CONFIG_PATH)) >$(OUT)/obj/PKG_CONFIG_PATH

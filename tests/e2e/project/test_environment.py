@@ -87,9 +87,9 @@ def test_setup_disables_only_a_service_that_it_installed():
 def test_make_recompiles_for_another_compiler_and_counts_files():
     with tempfile.TemporaryDirectory() as folder:
 
-        def make(*settings):
+        def make(*arguments):
             done = subprocess.run(
-                ["tools/progress", "make", f"OUT={folder}", f"{folder}/obj/common/memory.o", *settings],
+                ["tools/progress", "make", f"OUT={folder}", f"{folder}/obj/common/memory.o", *arguments],
                 cwd=ROOT,
                 env={"PATH": os.environ["PATH"]},
                 capture_output=True,
@@ -100,7 +100,8 @@ def test_make_recompiles_for_another_compiler_and_counts_files():
 
         built, unchanged = (0, "Building: 1 of 1\n"), (0, "")
         assert [make(), make()] == [built, unchanged]
-        assert [make("CC=env cc"), make("CC=env cc"), make()] == [built, unchanged, unchanged]
+        assert [make("CC=env cc"), make("CC=env cc", "keep-settings"), make()] == [built] + 2 * [unchanged]
+        assert [make("CPPFLAGS=-DMINE"), make()] == [built, built]
         assert make("CFLAGS=-O1") == built
         assert make("CC=false")[0] == 2
 
