@@ -100,7 +100,7 @@ static bool compile_java_library(const struct node_library *library, struct fata
 
 static bool compile_real_c_program(struct node_library *library, struct fatal_error *fatal_error)
 {
-    const char *folder = cache_folder(hash_add(library->version, 0));
+    const char *folder = cache_folder(hash_add(library->version, symbol_hash_of(text_of(C_REAL_SOURCE))));
     struct arguments words = {0};
     struct cache_entry entry;
     bool is_complete = cache_enter(&entry, folder, library->version);
@@ -150,6 +150,16 @@ static bool has_own_names(const struct source_choice *sources)
     return false;
 }
 
+/* A solution must get the same verdict on every processor. On arm64, a plain char would be unsigned, a fused
+ * multiplication and addition would round differently, and an integer division by zero would give 0. */
+static void add_behaviour_of_x86(struct arguments *words)
+{
+    arguments_add(words, LIST_OF("-fsigned-char", "-ffp-contract=off"));
+#if !defined __x86_64__ && !defined __i386__
+    arguments_add(words, LIST_OF("-fsanitize=integer-divide-by-zero", "-fsanitize-undefined-trap-on-error"));
+#endif
+}
+
 static void add_solution_files(struct arguments *words, const struct solution *solution)
 {
     for (size_t i = 0; i < solution->file_count; i++) {
@@ -178,6 +188,7 @@ bool compiler_compile(const struct solution *solution, const struct source_choic
         arguments_add(&words, LIST_OF("cc", "-std=gnu11", "-O1", "-g", "-fno-optimize-sibling-calls",
                                       "-Werror=implicit-function-declaration", "-I", library->folder, "-o",
                                       C_PROGRAM));
+        add_behaviour_of_x86(&words);
         if (has_own_names(sources)) {
             arguments_add(&words, LIST_OF("-DORDEM_OWN_NAMES"));
         }
