@@ -99,13 +99,12 @@ def test_only_commands_before_the_leaders_first_are_from_an_earlier_run():
         assert status == 2 and "log each send" in out and "earlier run" not in out, out
 
 
-def test_a_client_of_paxos_is_not_asked_for_a_log():
+def test_a_client_of_paxos_may_have_a_log_or_none():
+    """The proposer's log does not show whether the client was curl or `paxos client`."""
     script = 'p start role="proposer"; a start; b start; p send m1; a deliver m1 seq=1; b deliver m1 seq=1'
     status, out, _ = lab("compare", "-", input=log(script, "paxos").encode())
-    assert status == 2 and "the client m left no log" in out and "add it" not in out, out
-
-    out = lab("compare", "-", input=log(script.replace("proposer", "sequencer"), "parte3").encode())[1]
-    assert "add it" in out and "curl" not in out, out
+    said = " ".join(out.split())
+    assert status == 2 and "add it, or name the other guarantees" in said and "curl" not in said, out
 
 
 def test_two_commands_with_one_id_get_the_usual_causes():
