@@ -141,6 +141,26 @@ def test_a_run_marks_its_luck_unless_its_options_make_it_a_promise():
             "run", "parte3", *HARMLESS, "--wait", "--out", folder, AMQP_URL=shared_broker().url
         )
         assert status == 0 and "✓ linearizable reads" in out and "promised" not in out, out
+        out = lab("compare", folder)[1]
+        assert "✓ linearizable reads" in out and "promised" not in out, out
+
+
+def test_compare_expects_no_violation_from_a_rule_that_run_json_calls_the_users():
+    with scratch_folder() as folder:
+        out = lab("run", "parte1", "--race", "--ops", "1", "--out", folder)[1]
+        assert "(expected)" in out, out
+        description = Path(folder, "run.json")
+        original = json.loads(description.read_text())
+        for members, is_expected in (
+            ({}, True),
+            ({"short": True, "rule": "unedited.c"}, True),
+            ({"short": True, "showed_own_rule": True}, False),
+            ({"programs": ["python3 rule.py"]}, False),
+        ):
+            description.write_text(json.dumps(original | members))
+            for logs in folder, f"{folder}/*.jsonl":
+                status, out, _ = lab("compare", logs)
+                assert status == 1 and ("expected" in out) == is_expected, (members, out)
 
 
 def long_the_report_marks_luck_and_names_no_path():
