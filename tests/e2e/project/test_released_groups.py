@@ -7,11 +7,9 @@ below build/released/, unless ORDEM_RELEASED names the folder of other programs.
 
 import contextlib
 import functools
-import io
 import os
 import subprocess
 import sys
-import tarfile
 
 import ordem
 import replica_group
@@ -19,7 +17,8 @@ from chat import Chat
 from chat_prompt import run_client
 from chat_steps import posts_in
 from chat_volume import SharedChat
-from ordem import BUILD, LIMIT, ROOT, Skip, environment_without, program, wait_until
+from old_clone import build_old_clone
+from ordem import BUILD, LIMIT, program, wait_until
 from parte1_group import Group
 from paxos import Cluster
 from rabbitmq import shared_broker
@@ -32,19 +31,7 @@ PROGRAMS = ["parte1", "parte2", "parte3", "parte4", "parte5", "paxos"]
 
 @functools.cache
 def old_build(commit):
-    folder = os.environ.get("ORDEM_RELEASED") or f"{BUILD}/released/{commit}/build"
-    if not all(os.path.exists(f"{folder}/{name}") for name in PROGRAMS):
-        source = os.path.dirname(folder)
-        tree = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True)
-        if tree.returncode != 0:
-            raise Skip(f"the history does not have {commit}")
-        with tarfile.open(fileobj=io.BytesIO(tree.stdout)) as archive:
-            archive.extractall(source)
-        clean = environment_without("BUILD", "SANITIZE", "MAKEFLAGS")
-        command = ["make", "-C", source, f"-j{os.cpu_count()}", "CFLAGS=-O0", *PROGRAMS]  # compiles faster
-        done = subprocess.run(command, capture_output=True, text=True, env=clean)
-        assert done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:]
-    return folder
+    return os.environ.get("ORDEM_RELEASED") or f"{build_old_clone(commit, *PROGRAMS)}/build"
 
 
 @contextlib.contextmanager
