@@ -149,3 +149,12 @@ void __ubsan_handle_out_of_bounds(void *array, void *index)
     fputs(_("An index is outside its array.\n"), stderr);
     abort();
 }
+
+/* Ends the program as x86 does, on a processor that would go on with the result 0. */
+void __ubsan_handle_divrem_overflow(void *place, void *dividend, void *divisor)
+{
+    (void)place;
+    (void)dividend;
+    (void)divisor;
+    raise(SIGFPE);
+}
