@@ -53,6 +53,12 @@ static int amqp_reason_method(struct error *error, const char *what, const amqp_
         return error_set(error, ERROR_BROKER, "%s: unexpected reply from the broker (method 0x%08x)", what,
                          (unsigned)close->id);
     }
+    if (text_contains(amqp_text_of(text), text_of("transient_nonexcl_queues"))) { /* RabbitMQ 4.3's default */
+        return error_set(error, ERROR_BROKER,
+                         "%s: the broker refuses non-durable queues: unset AMQP_DURABLE, or put "
+                         "`deprecated_features.permit.transient_nonexcl_queues = true` into rabbitmq.conf",
+                         what);
+    }
     return error_set(error, ERROR_BROKER, "%s: %.*s (%d)", what, (int)text.len,
                      text.len > 0 ? (char *)text.bytes : "", code);
 }
