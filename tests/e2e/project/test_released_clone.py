@@ -6,8 +6,7 @@ No sanitizer: rules are linked with the libraries of the plain build.
 
 import sys
 
-from old_clone import CLONES, build_old_clone, installed_lab_in
-from released import for_each_release
+from released import CLONES, build_old_clone, for_each_release, installed_lab_in
 from tap import main
 
 LIBRARIES = "librules-paxos.a librules-parte5.a libtry-parte3.a libshort-engine.a short-network.o"

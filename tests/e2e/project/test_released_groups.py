@@ -17,12 +17,11 @@ from chat import Chat
 from chat_prompt import run_client
 from chat_steps import posts_in
 from chat_volume import SharedChat
-from old_clone import build_old_clone
 from ordem import BUILD, LIMIT, program, wait_until
 from parte1_group import Group
 from paxos import Cluster
 from rabbitmq import shared_broker
-from released import ARCHIVES, for_each_release
+from released import ARCHIVES, build_old_clone, for_each_release
 from tap import main
 
 OLDEST, *_, LATEST = ARCHIVES

@@ -9,9 +9,8 @@ import zipfile
 
 from files import read, write
 from grading import column, need_sandbox, table
-from old_clone import CLONES, build_old_clone, installed_lab_in
 from ordem import scratch_folder
-from released import for_each_release
+from released import CLONES, build_old_clone, for_each_release, installed_lab_in
 from tap import main
 
 LIBRARIES = "build/librules-paxos.a", "build/libcore.a"
