@@ -46,7 +46,7 @@ static void read_at_store(struct paxos_member *learner, unsigned token)
     for (unsigned i = 0; i < world.options.stores; i++) {
         struct paxos_member *store = &world.stores[(i + world.clock_ms) % world.options.stores];
         if (stores_is_live(learner, store) || world.options.variant == STORE_READS_ANYHOW) {
-            const struct store_message read = {STORES_READ, .token = token, .last = learner->applied};
+            const struct store_message read = {STORES_READ, .token = token, .complete = learner->applied};
             network_post((struct paxos_packet){learner, store, .stores = read});
             return;
         }

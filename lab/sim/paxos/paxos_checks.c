@@ -103,6 +103,15 @@ static bool reports(const struct paxos_message *promise, const struct proposal *
     return false;
 }
 
+/* True if the proposer has asked for this instance, and the acceptor has not forgotten it. */
+static bool covers(const struct paxos_message *promise, uint64_t instance)
+{
+    uint64_t first_asked = promise->number;
+    uint64_t last_forgotten = promise->instance;
+
+    return instance >= first_asked && instance > last_forgotten;
+}
+
 /* A promise must report each acknowledged proposal, unless that was replaced or checkpointed. */
 static void check_promise(struct paxos_member *member, const struct paxos_message *message)
 {
@@ -117,9 +126,8 @@ static void check_promise(struct paxos_member *member, const struct paxos_messag
     for (size_t i = 0; i < world.sent_count; i++) {
         const struct sent_proposal *sent = &world.sent[i];
         uint64_t instance = sent->proposal.instance;
-        bool is_requested = instance > message->instance && instance >= message->number;
         bool was_acknowledged = members_contain(sent->proposal.accepted & ~sent->forgotten, member->id);
-        if (is_requested && was_acknowledged && !reports(message, &sent->proposal)) {
+        if (covers(message, instance) && was_acknowledged && !reports(message, &sent->proposal)) {
             recorder_violation(PAXOS_VALUES_KEPT,
                                _("the promise of %s omits the value that it accepted in instance %llu"),
                                member->name, (unsigned long long)instance);

@@ -15,7 +15,7 @@ static void send_phase(struct paxos_member *learner)
     const struct coordinator *coordinator = &learner->coordinator;
     bool prepares = coordinator->phase == COORDINATOR_PREPARES;
     const struct store_message request = {prepares ? STORES_PREPARE : STORES_COMMIT,
-                                          .first = coordinator->finished + 1, .last = coordinator->number};
+                                          .batch = {coordinator->finished + 1, coordinator->number}};
 
     for (unsigned i = 0; i < world.options.stores; i++) {
         if (members_contain(coordinator_unanswered(coordinator), i + 1)) {
@@ -27,7 +27,7 @@ static void send_phase(struct paxos_member *learner)
 static void send_finished(struct paxos_member *learner, struct paxos_member *store)
 {
     stores_post(learner, store,
-                (struct store_message){STORES_COMPARE, .last = learner->coordinator.finished});
+                (struct store_message){STORES_COMPARE, .complete = learner->coordinator.finished});
 }
 
 /* Starts a commit of the next few applied writes. */
@@ -68,13 +68,13 @@ void commit_tick(struct paxos_member *learner)
 /* Sends the learner's state, or tells the store to copy that of the next store. */
 static void send_state(struct paxos_member *learner, struct paxos_member *store)
 {
-    struct store_message state = {STORES_STATE, .last = learner->applied};
+    struct store_message state = {STORES_STATE, .complete = learner->applied};
 
     for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
         state.versions[i] = world_version(i, learner->applied);
     }
     if (world.step % 3 == 0 && !world.healing) {
-        state = (struct store_message){STORES_COPY, .last = 1 + store->id % world.options.stores};
+        state = (struct store_message){STORES_COPY, .source = 1 + store->id % world.options.stores};
     }
     stores_post(learner, store, state);
 }
@@ -82,7 +82,7 @@ static void send_state(struct paxos_member *learner, struct paxos_member *store)
 /* Lets a store rejoin if it is up to date. Otherwise the learner sends it the missing state, at most once in
  * each tick. */
 static void rejoin(struct paxos_member *learner, struct paxos_member *store,
-                   const struct store_message *complete)
+                   const struct store_message *report)
 {
     struct coordinator *coordinator = &learner->coordinator;
     bool trusts = world.options.variant == STORE_REJOINS_UNSEEN;
@@ -90,12 +90,12 @@ static void rejoin(struct paxos_member *learner, struct paxos_member *store,
     if (world.options.variant == STORE_SHUT_OUT && coordinator->phase == COORDINATOR_COMMITS) {
         return;
     }
-    if (coordinator_rejoin(coordinator, store->id, trusts ? UINT64_MAX : complete->last)) {
+    if (coordinator_rejoin(coordinator, store->id, trusts ? UINT64_MAX : report->complete)) {
         RECORD(RECORD_MAIN, _("%s counts store-%u as live, with writes up to %llu"), learner->name, store->id,
-               (unsigned long long)complete->last);
+               (unsigned long long)report->complete);
         send_finished(learner, store);
         send_phase(learner);
-    } else if (complete->first == 0) {
+    } else if (!report->answers_state) {
         coordinator_hold(coordinator, world.clock_ms);
         send_state(learner, store);
     }
@@ -109,17 +109,18 @@ void commit_receive(const struct paxos_packet *packet)
     struct coordinator *coordinator = &learner->coordinator;
 
     if (message->type == STORES_ANSWER) {
-        if (coordinator_answer(coordinator, store->id, message->last, message->answer, world.clock_ms)) {
+        if (coordinator_answer(coordinator, store->id, message->batch.last, message->answer,
+                               world.clock_ms)) {
             begin_next_phase(learner);
         }
     } else if (message->type == STORES_COMPLETE) {
-        bool has_lost_disk = message->last < coordinator->finished;
+        bool has_lost_disk = message->complete < coordinator->finished;
         if (!stores_is_live(learner, store) || has_lost_disk) {
             rejoin(learner, store, message);
         }
-    } else if (message->type == STORES_DOUBT && coordinator_is_committed(coordinator, message->last)) {
-        stores_post(learner, store, (struct store_message){STORES_OUTCOME, .last = message->last});
+    } else if (message->type == STORES_DOUBT && coordinator_is_committed(coordinator, message->write)) {
+        stores_post(learner, store, (struct store_message){STORES_OUTCOME, .write = message->write});
     } else if (message->type == STORES_VALUE && message->answer == STORE_DONE) {
-        client_read(message->token, message->last);
+        client_read(message->token, message->write);
     }
 }

@@ -36,6 +36,31 @@ static void describe_message(const struct paxos_message *message, struct buffer 
     }
 }
 
+/* Returns the number that a trace prints after the message's name. */
+static uint64_t number_in_trace(const struct store_message *message)
+{
+    switch (message->type) {
+    case STORES_PREPARE:
+    case STORES_COMMIT:
+    case STORES_ANSWER:
+        return message->batch.last;
+    case STORES_COMPARE:
+    case STORES_COMPLETE:
+    case STORES_STATE:
+    case STORES_READ:
+        return message->complete;
+    case STORES_DOUBT:
+    case STORES_OUTCOME:
+    case STORES_VALUE:
+        return message->write;
+    case STORES_COPY:
+        return message->source;
+    case STORES_GET_STATE:
+        break;
+    }
+    return 0;
+}
+
 static void describe_store_message(const struct store_message *message, struct buffer *out)
 {
     static const char *const types[] = {
@@ -48,7 +73,7 @@ static void describe_store_message(const struct store_message *message, struct b
 
     buffer_add_format(out, "%s %llu",
                       message->type == STORES_ANSWER ? answers[message->answer] : types[message->type],
-                      (unsigned long long)message->last);
+                      (unsigned long long)number_in_trace(message));
 }
 
 static void record_packet(const struct paxos_packet *packet, bool lost)

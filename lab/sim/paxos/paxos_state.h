@@ -49,35 +49,44 @@ struct fault_mix {
     unsigned resources;
 };
 
-/* Messages between coordinators and stores. Write n is the nth write that learners apply. */
+/* Write n is the nth write that learners apply. A range includes both ends. */
+struct write_range {
+    uint64_t first, last;
+};
+
+/* Messages between coordinators and stores, each with its fields. */
 enum store_message_type {
-    STORES_PREPARE,   /* coordinator → store: the writes from `first` to `last` */
-    STORES_COMMIT,    /* coordinator → store: the writes from `first` to `last` */
-    STORES_ANSWER,    /* store → coordinator: `answer`, to the writes up to `last` */
-    STORES_COMPARE,   /* coordinator → store: it has finished all writes up to `last` */
-    STORES_COMPLETE,  /* store → coordinator: it is complete up to `last`; `first` is 1 after a state */
-    STORES_STATE,     /* learner or store → store: `versions`, which include all writes up to `last` */
-    STORES_COPY,      /* learner → store: ask store `last` for its state */
+    STORES_PREPARE,   /* coordinator → store: `batch` */
+    STORES_COMMIT,    /* coordinator → store: `batch` */
+    STORES_ANSWER,    /* store → coordinator: `answer`, to the request with this `batch` */
+    STORES_COMPARE,   /* coordinator → store: `complete` */
+    STORES_COMPLETE,  /* store → coordinator: `complete`, `answers_state` */
+    STORES_STATE,     /* learner or store → store: `versions`, `complete` */
+    STORES_COPY,      /* learner → store: ask the store `source` for its state */
     STORES_GET_STATE, /* store → store: asks for the receiver's state */
-    STORES_DOUBT,     /* store → learners: asks for the outcome of write `last` */
-    STORES_OUTCOME,   /* learner → store: write `last` is committed */
-    STORES_READ,      /* learner → store: operation `token` reads, and must see write `last` */
-    STORES_VALUE,     /* store → learner: operation `token` reads write `last` */
+    STORES_DOUBT,     /* store → learners: asks for the outcome of `write` */
+    STORES_OUTCOME,   /* learner → store: `write` is committed */
+    STORES_READ,  /* learner → store: operation `token` reads, and must see the writes up to `complete` */
+    STORES_VALUE, /* store → learner: `answer`; operation `token` reads `write` */
 };
 
 struct store_message {
     enum store_message_type type;
     enum store_answer answer;
-    uint64_t first, last;
-    unsigned token;
+    struct write_range batch;
+    uint64_t write;
+    uint64_t complete;                  /* the sender has all writes up to this one */
     uint64_t versions[WORLD_RESOURCES]; /* the last write of each resource, or 0 */
+    uint32_t source;                    /* the id of a store */
+    unsigned token;
+    bool answers_state; /* the store has just received a STORES_STATE */
 };
 
 /* A call that changed a store. Replaying the calls restores it. */
 struct store_call {
     enum { CALL_PREPARE, CALL_COMMIT, CALL_ABORT, CALL_FETCH, CALL_COMPLETED } type;
-    uint64_t number; /* the number of a write */
-    uint64_t first;  /* CALL_COMPLETED covers the writes from this one to `number` */
+    uint64_t write;               /* of all calls except CALL_COMPLETED */
+    struct write_range completed; /* of CALL_COMPLETED */
 };
 
 struct paxos_packet {

@@ -101,17 +101,17 @@ void stores_check_live(void)
 static enum store_answer run_call(struct store *store, struct store_call call)
 {
     if (call.type == CALL_COMPLETED) {
-        store_completed(store, call.first, call.number);
+        store_completed(store, call.completed.first, call.completed.last);
         return STORE_DONE;
     }
-    const struct resource write = resource_of(call.number);
+    const struct resource write = resource_of(call.write);
     switch (call.type) {
     case CALL_PREPARE:
         return store_prepare(store, &write, world.clock_ms);
     case CALL_COMMIT:
-        return store_commit(store, write.name, call.number);
+        return store_commit(store, write.name, call.write);
     case CALL_ABORT:
-        return store_abort(store, write.name, call.number);
+        return store_abort(store, write.name, call.write);
     default: /* CALL_FETCH */
         store_synchronize(store, &write);
         return STORE_DONE;
@@ -153,7 +153,7 @@ void stores_tick(struct paxos_member *member)
 
     for (unsigned i = 0; i < WORLD_LEARNERS && doubt != NULL; i++) {
         stores_post(member, &world.learners[i],
-                    (struct store_message){STORES_DOUBT, .last = doubt->write.version});
+                    (struct store_message){STORES_DOUBT, .write = doubt->write.version});
     }
 }
 
@@ -172,15 +172,16 @@ static enum store_answer run_phase(struct paxos_member *member, const struct sto
 {
     bool prepares = request->type == STORES_PREPARE;
     enum store_answer wanted = prepares ? STORE_READY : STORE_DONE;
-    enum store_answer answer = store_follows(&member->store, request->first) ? wanted : STORE_UNKNOWN;
+    struct write_range batch = request->batch;
+    enum store_answer answer = store_follows(&member->store, batch.first) ? wanted : STORE_UNKNOWN;
 
-    for (uint64_t i = request->first; i <= request->last && answer == wanted; i++) {
-        if (is_in_batch(i, request->last)) {
+    for (uint64_t i = batch.first; i <= batch.last && answer == wanted; i++) {
+        if (is_in_batch(i, batch.last)) {
             answer = run_and_record(member, (struct store_call){prepares ? CALL_PREPARE : CALL_COMMIT, i});
         }
     }
     if (answer == STORE_DONE) {
-        run_and_record(member, (struct store_call){CALL_COMPLETED, request->last, request->first});
+        run_and_record(member, (struct store_call){CALL_COMPLETED, .completed = batch});
     }
     return answer;
 }
@@ -191,19 +192,19 @@ static void commit_in_doubt(struct paxos_member *member, uint64_t number)
     if (store_find_pending(&member->store, number) != NULL) {
         run_and_record(member, (struct store_call){CALL_COMMIT, number});
         if (world.options.variant == STORE_COUNTS_GAPS) {
-            run_and_record(member, (struct store_call){CALL_COMPLETED, number, 1});
+            run_and_record(member, (struct store_call){CALL_COMPLETED, .completed = {1, number}});
         }
     }
 }
 
 static void install_state(struct paxos_member *member, const struct store_message *state)
 {
-    for (unsigned i = 0; i < WORLD_RESOURCES && state->last > member->store.complete; i++) {
+    for (unsigned i = 0; i < WORLD_RESOURCES && state->complete > member->store.complete; i++) {
         if (state->versions[i] > 0) {
             run_and_record(member, (struct store_call){CALL_FETCH, state->versions[i]});
         }
     }
-    run_and_record(member, (struct store_call){CALL_COMPLETED, state->last, 1});
+    run_and_record(member, (struct store_call){CALL_COMPLETED, .completed = {1, state->complete}});
 }
 
 /* Returns false if the request gets no answer. */
@@ -216,31 +217,31 @@ static bool serve(const struct paxos_packet *packet, struct store_message *answe
     switch (request->type) {
     case STORES_PREPARE:
     case STORES_COMMIT:
-        *answer = (struct store_message){STORES_ANSWER, run_phase(member, request), .last = request->last};
+        *answer = (struct store_message){STORES_ANSWER, run_phase(member, request), .batch = request->batch};
         return true;
     case STORES_COMPARE:
-        store_compare(store, request->last);
-        *answer = (struct store_message){STORES_COMPLETE, .last = store->complete};
+        store_compare(store, request->complete);
+        *answer = (struct store_message){STORES_COMPLETE, .complete = store->complete};
         return true;
     case STORES_STATE:
         install_state(member, request);
-        *answer = (struct store_message){STORES_COMPLETE, .first = 1, .last = store->complete};
+        *answer = (struct store_message){STORES_COMPLETE, .complete = store->complete, .answers_state = true};
         return packet->from->role == TO_LEARNERS;
     case STORES_COPY:
-        stores_post(member, &world.stores[request->last - 1], (struct store_message){STORES_GET_STATE});
+        stores_post(member, &world.stores[request->source - 1], (struct store_message){STORES_GET_STATE});
         return false;
     case STORES_GET_STATE:
-        *answer = (struct store_message){STORES_STATE, .last = store->complete,
+        *answer = (struct store_message){STORES_STATE, .complete = store->complete,
                                          .versions = {version_at(member, 0), version_at(member, 1)}};
         return store->serves;
     case STORES_OUTCOME:
-        commit_in_doubt(member, request->last);
+        commit_in_doubt(member, request->write);
         return false;
     default: /* STORES_READ */
         *answer =
             (struct store_message){STORES_VALUE, STORE_UNKNOWN, .token = request->token,
-                                   .last = version_at(member, world.operations[request->token].resource)};
-        if (store_may_read(store, request->last) || world.options.variant == STORE_READS_ANYHOW) {
+                                   .write = version_at(member, world.operations[request->token].resource)};
+        if (store_may_read(store, request->complete) || world.options.variant == STORE_READS_ANYHOW) {
             answer->answer = STORE_DONE;
         }
         return true;
@@ -251,8 +252,8 @@ void stores_send_answers(struct paxos_member *member)
 {
     for (size_t i = 0; i < member->answers_count; i++) {
         const struct store_message *answer = &member->answers[i].stores;
-        if (answer->type == STORES_ANSWER && answer->answer == STORE_READY && answer->last > member->voted) {
-            member->voted = answer->last;
+        if (answer->type == STORES_ANSWER && answer->answer == STORE_READY) {
+            member->voted = MAX(member->voted, answer->batch.last);
         }
         network_post(member->answers[i]);
     }
