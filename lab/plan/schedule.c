@@ -307,59 +307,88 @@ static int check_target(const struct schedule_event *event, const char *members,
     return code;
 }
 
-/* `held` means that the member is paused, or that the network is partitioned. */
-static bool is_possible(enum schedule_action action, bool dead, bool held)
+/* The state of an event's target: a member, or the network. There is at most one partition at a time. */
+enum target_state { MEMBER_RUNNING, MEMBER_PAUSED, MEMBER_DOWN, NETWORK_WHOLE, NETWORK_PARTITIONED };
+
+static enum target_state state_after(enum schedule_action action)
 {
-    switch (action) {
-    case SCHEDULE_RESTART:
-        return dead;
-    case SCHEDULE_KILL:
-        return !dead;
-    case SCHEDULE_RESUME:
-    case SCHEDULE_HEAL:
-        return !dead && held;
-    default:
-        return !dead && !held;
-    }
+    static const enum target_state states[] = {[SCHEDULE_KILL] = MEMBER_DOWN,
+                                               [SCHEDULE_RESTART] = MEMBER_RUNNING,
+                                               [SCHEDULE_PAUSE] = MEMBER_PAUSED,
+                                               [SCHEDULE_RESUME] = MEMBER_RUNNING,
+                                               [SCHEDULE_PARTITION] = NETWORK_PARTITIONED,
+                                               [SCHEDULE_HEAL] = NETWORK_WHOLE};
+
+    return states[action];
 }
 
-static const char *describe_state(enum schedule_action action, bool dead, bool held)
+/* After a kill, another member takes the role. So the target of a restart is a member that was killed in this
+ * role, and the target of any other event is the member that has the role now. */
+static enum target_state find_state_of_role(const struct schedule *schedule, size_t index)
 {
-    if (is_about_network(action)) {
-        return held ? N_("the network is already partitioned at that time")
-                    : N_("the network is not partitioned at that time");
+    bool has_dead_member =
+        count_earlier(schedule, index, SCHEDULE_KILL) > count_earlier(schedule, index, SCHEDULE_RESTART);
+    bool is_paused =
+        count_earlier(schedule, index, SCHEDULE_PAUSE) > count_earlier(schedule, index, SCHEDULE_RESUME);
+
+    if (schedule->events[index].action == SCHEDULE_RESTART && has_dead_member) {
+        return MEMBER_DOWN;
     }
-    if (dead) {
-        return N_("it is down at that time");
-    }
-    return held ? N_("it is paused at that time") : N_("it is running at that time");
+    return is_paused ? MEMBER_PAUSED : MEMBER_RUNNING;
 }
 
-/* Checks that an event is possible after the earlier ones. There is at most one partition at a time. */
-static int check_state(const struct schedule *schedule, size_t index, struct error *error)
+/* Returns the state in which event `index` finds its target. All earlier events must be possible. */
+static enum target_state find_state(const struct schedule *schedule, size_t index)
 {
     const struct schedule_event *event = &schedule->events[index];
-    bool dead = false;
-    bool held = false;
 
-    for (size_t i = 0; i < index; i++) {
-        enum schedule_action action = schedule->events[i].action;
-        bool hits_other_member = event->is_role && (action == SCHEDULE_KILL || action == SCHEDULE_RESTART);
-        if (schedule_concern_same(&schedule->events[i], event) && !hits_other_member) {
-            dead = action == SCHEDULE_KILL || (dead && action != SCHEDULE_RESTART);
-            held = action == SCHEDULE_PAUSE || action == SCHEDULE_PARTITION;
+    if (event->is_role && !is_about_network(event->action)) {
+        return find_state_of_role(schedule, index);
+    }
+    for (size_t i = index; i-- > 0;) {
+        if (schedule_concern_same(&schedule->events[i], event)) {
+            return state_after(schedule->events[i].action);
         }
     }
-    if (event->is_role) { /* only a restart means a member that was killed in this role */
-        dead = event->action == SCHEDULE_RESTART && count_earlier(schedule, index, SCHEDULE_KILL) >
-                                                        count_earlier(schedule, index, SCHEDULE_RESTART);
+    return is_about_network(event->action) ? NETWORK_WHOLE : MEMBER_RUNNING;
+}
+
+static bool is_possible(enum schedule_action action, enum target_state state)
+{
+    switch (action) {
+    case SCHEDULE_KILL:
+        return state != MEMBER_DOWN;
+    case SCHEDULE_RESTART:
+        return state == MEMBER_DOWN;
+    case SCHEDULE_PAUSE:
+        return state == MEMBER_RUNNING;
+    case SCHEDULE_RESUME:
+        return state == MEMBER_PAUSED;
+    case SCHEDULE_PARTITION:
+        return state == NETWORK_WHOLE;
+    default: /* SCHEDULE_HEAL */
+        return state == NETWORK_PARTITIONED;
     }
-    if (is_possible(event->action, dead, held)) {
+}
+
+/* Checks that an event is possible after the earlier ones. */
+static int check_state(const struct schedule *schedule, size_t index, struct error *error)
+{
+    static const char *const descriptions[] = {[MEMBER_RUNNING] = N_("it is running at that time"),
+                                               [MEMBER_PAUSED] = N_("it is paused at that time"),
+                                               [MEMBER_DOWN] = N_("it is down at that time"),
+                                               [NETWORK_WHOLE] =
+                                                   N_("the network is not partitioned at that time"),
+                                               [NETWORK_PARTITIONED] =
+                                                   N_("the network is already partitioned at that time")};
+    const struct schedule_event *event = &schedule->events[index];
+    enum target_state state = find_state(schedule, index);
+
+    if (is_possible(event->action, state)) {
         return 0;
     }
-    return error_set_because(error, ERROR_CONFIG, describe_state(event->action, dead, held),
-                             "%s of %s at %u ms", schedule_action_name(event->action), event->target,
-                             event->at_ms);
+    return error_set_because(error, ERROR_CONFIG, descriptions[state], "%s of %s at %u ms",
+                             schedule_action_name(event->action), event->target, event->at_ms);
 }
 
 int schedule_complete(struct schedule *schedule, const char *members, struct error *error)
