@@ -129,8 +129,8 @@ bool berkeley_finish(struct berkeley *berkeley, int64_t now_ms, struct berkeley_
                                                     berkeley->clocks[0].ahead_ms,
                                          .rtt_ms = berkeley->rtt_ms};
     for (unsigned i = 0; i < berkeley->count; i++) {
-        out->by[i] =
-            (struct berkeley_clock){berkeley->clocks[i].server, agreed_ms - berkeley->clocks[i].ahead_ms};
+        const struct berkeley_clock *clock = &berkeley->clocks[i];
+        out->items[i] = (struct berkeley_correction){clock->server, .add_ms = agreed_ms - clock->ahead_ms};
     }
     return true;
 }

@@ -38,8 +38,17 @@ struct berkeley_member {
     int64_t epoch, round;  /* only this round may correct the clock; none if round is 0 */
 };
 
+/* The time that a server must add to its clock. */
+struct berkeley_correction {
+    unsigned server;
+    int64_t add_ms;
+};
+
 struct berkeley_corrections {
-    struct berkeley_clock by[SERVERS_MAX + 1]; /* here `ahead_ms` is the time that the server must add */
+    union {
+        struct berkeley_correction items[SERVERS_MAX + 1];
+        struct berkeley_clock by[SERVERS_MAX + 1]; /* only for students' copies of berkeley.c up to 1.13.0 */
+    };
     unsigned count;
     unsigned outliers; /* clocks that were corrected but not averaged */
     int64_t skew_ms;   /* the largest difference before the round */

@@ -197,6 +197,9 @@ void server_send_frames(struct server *server, struct zmq_socket *to, const stru
  * flushed, the message is sent before the commit. */
 void server_depends_on(struct server *server, int64_t seq);
 
+/* Lets the last message of server_send_frames leave without waiting for the disk. */
+void server_send_before_commit(struct server *server);
+
 /* Stamps and encodes the message, and passes it to server_send_frames after `frames`. */
 void server_send(struct server *server, struct zmq_socket *to, const struct text *frames, size_t count,
                  struct chat_message *message, enum chat_direction direction);

@@ -112,7 +112,7 @@ static void send_at_once(struct server *server, unsigned to, struct chat_message
 {
     message.from = server->self;
     server->mode->send_to_peer(server, to, &message, direction);
-    server_depends_on(server, CHANGE_NO_SEQ); /* waiting for the disk would widen the bound */
+    server_send_before_commit(server); /* waiting for the disk would widen the bound */
 }
 
 bool server_hear_clock(struct server *server, const struct chat_message *message,
@@ -195,18 +195,19 @@ void server_tick_clocks(struct server *server)
         !berkeley_finish(rounds, server_now_ms(server), &found)) {
         return;
     }
-    for (const struct berkeley_clock *by = found.by; by < found.by + found.count; by++) {
+    for (unsigned i = 0; i < found.count; i++) {
+        const struct berkeley_correction *correction = &found.items[i];
         if (begin_event(log, level_of(found.skew_ms), "measured")) {
-            log_string(log, "server", server->members.items[by->server].name);
-            log_int(log, "add_ms", by->ahead_ms);
+            log_string(log, "server", server->members.items[correction->server].name);
+            log_int(log, "add_ms", correction->add_ms);
             end_event(server, rounds->epoch, rounds->round);
         }
-        if (by->server == server->self) {
-            correct(server, rounds->epoch, rounds->round, by->ahead_ms);
+        if (correction->server == server->self) {
+            correct(server, rounds->epoch, rounds->round, correction->add_ms);
         } else {
             struct chat_message request = {SERVICE_CORRECT, .epoch = rounds->epoch, .round = rounds->round,
-                                           .add = by->ahead_ms};
-            send_at_once(server, by->server, request, CHAT_REQUEST);
+                                           .add = correction->add_ms};
+            send_at_once(server, correction->server, request, CHAT_REQUEST);
         }
     }
     if (begin_event(log, level_of(found.skew_ms), "round")) {

@@ -60,7 +60,7 @@ static void send_now(struct server *server, unsigned to, const struct replicatio
     server_send_to_peer(server, to, &wire, CHAT_REQUEST);
     if (message->type == MESSAGE_CHANGES && replication_leads(&server->replication) &&
         store_has_promised(&server->store)) {
-        server_depends_on(server, CHANGE_NO_SEQ); /* the backups flush in parallel with the primary */
+        server_send_before_commit(server); /* the backups flush in parallel with the primary */
     }
 }
 
@@ -192,7 +192,7 @@ bool server_forward(struct server *server, const struct text *frames, size_t cou
     route.frames[route.count++] = text_of(server->process.id);
     memcpy(route.frames + route.count, frames, count * sizeof *frames);
     server_send_frames(server, route.socket, route.frames, route.count + count);
-    server_depends_on(server, CHANGE_NO_SEQ);
+    server_send_before_commit(server);
     return true;
 }
 

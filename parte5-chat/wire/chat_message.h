@@ -76,14 +76,14 @@ enum chat_encoding { CHAT_MESSAGEPACK, CHAT_JSON };
 enum chat_direction { CHAT_REQUEST, CHAT_ANSWER };
 
 enum chat_service {
-    /* Writes of clients. Each has the value of the change that it causes. */
-    SERVICE_REGISTER = CHANGE_REGISTER,
-    SERVICE_LOGIN = CHANGE_LOGIN,
-    SERVICE_CHANNEL = CHANGE_CHANNEL,
-    SERVICE_SUBSCRIBE = CHANGE_SUBSCRIBE,
-    SERVICE_LEAVE = CHANGE_LEAVE,
-    SERVICE_PUBLISH = CHANGE_PUBLISH,
-    SERVICE_MESSAGE = CHANGE_MESSAGE,
+    /* Writes of clients. */
+    SERVICE_REGISTER,
+    SERVICE_LOGIN,
+    SERVICE_CHANNEL,
+    SERVICE_SUBSCRIBE,
+    SERVICE_LEAVE,
+    SERVICE_PUBLISH,
+    SERVICE_MESSAGE,
     /* Reads of clients. */
     SERVICE_USERS,
     SERVICE_CHANNELS,
@@ -117,9 +117,6 @@ enum chat_service {
     SERVICE_ERROR, /* the refusal of an unknown service */
     SERVICE_COUNT,
 };
-
-_Static_assert((int)SERVICE_USERS == (int)CHANGE_IN_SYNC_SET,
-               "each change that a client causes needs its service");
 
 enum chat_status {
     STATUS_NONE,

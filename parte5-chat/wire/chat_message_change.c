@@ -2,18 +2,57 @@
 
 #include "parte5-chat/rules/reader.h"
 
+#pragma GCC diagnostic error "-Wswitch" /* a new type of change must get its case */
+
 #define OVERHEAD_MAX 512 /* bytes of an answer without its list, or of an item without its texts */
 
 /* ---- changes ---- */
 
+/* True if a client's request for this service causes a change of this type. */
+static bool causes(enum chat_service service, enum change_type type)
+{
+    switch (type) {
+    case CHANGE_REGISTER:
+        return service == SERVICE_REGISTER;
+    case CHANGE_LOGIN:
+        return service == SERVICE_LOGIN;
+    case CHANGE_CHANNEL:
+        return service == SERVICE_CHANNEL;
+    case CHANGE_SUBSCRIBE:
+        return service == SERVICE_SUBSCRIBE;
+    case CHANGE_LEAVE:
+        return service == SERVICE_LEAVE;
+    case CHANGE_PUBLISH:
+        return service == SERVICE_PUBLISH;
+    case CHANGE_MESSAGE:
+        return service == SERVICE_MESSAGE;
+    case CHANGE_IN_SYNC_SET:
+    case CHANGE_TYPE_COUNT:
+        break;
+    }
+    return false;
+}
+
+/* Returns false if the service is not a write. */
+static bool find_change_type(enum chat_service service, enum change_type *type)
+{
+    for (*type = 0; *type < CHANGE_TYPE_COUNT; (*type)++) {
+        if (causes(service, *type)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool change_from_request(const struct chat_message *request, struct change *fields)
 {
     bool is_private = request->service == SERVICE_MESSAGE;
+    enum change_type type;
 
-    if (request->service >= SERVICE_USERS) { /* the first service after the writes */
+    if (!find_change_type(request->service, &type)) {
         return false;
     }
-    *fields = (struct change){.type = (enum change_type)request->service,
+    *fields = (struct change){.type = type,
                               .request_id = request->request_id,
                               .user = is_private ? request->source : request->user,
                               .target = is_private ? request->receiver : request->channel,
@@ -113,6 +152,18 @@ static enum chat_service service_of_change(enum change_type type)
     }
 }
 
+/* Servers are numbered from 1, so a set never uses its bit 0. The wire leaves that bit out: a set with server
+ * 63 then still fits into a signed number. */
+static int64_t servers_to_wire(uint64_t servers)
+{
+    return (int64_t)(servers >> 1);
+}
+
+static uint64_t servers_from_wire(int64_t number)
+{
+    return (uint64_t)number << 1;
+}
+
 /* On the wire, `counted` and `ack_ms` each stand for two fields, depending on the service. */
 struct chat_message message_from_replication(const struct replication_message *source)
 {
@@ -125,7 +176,7 @@ struct chat_message message_from_replication(const struct replication_message *s
                                    .stores_idle = source->stores_idle_sets,
                                    .idle_epoch = source->idle_set.epoch,
                                    .idle_seq = source->idle_set.seq,
-                                   .idle_set = (int64_t)(source->idle_set.servers >> 1)};
+                                   .idle_set = servers_to_wire(source->idle_set.servers)};
 
     if (source->type == MESSAGE_ANSWER) {
         message.committed = source->answer.committed;
@@ -169,7 +220,7 @@ bool replication_from_message(const struct chat_message *message, struct replica
                                            .last_epoch = message->last_epoch,
                                            .stores_idle_sets = message->stores_idle,
                                            .idle_set = {message->idle_epoch, message->idle_seq,
-                                                        (uint64_t)message->idle_set << 1}};
+                                                        servers_from_wire(message->idle_set)}};
     if (type == MESSAGE_ANSWER) {
         result->answer = (struct answer_fields){message->committed, message->counted};
     } else if (type == MESSAGE_CHANGES) {

@@ -80,17 +80,18 @@ static void poll(struct clock_world *world)
     world->now_ms += latest_ms;
 }
 
-static void correct(struct clock_world *world, const struct berkeley_clock *by)
+static void correct(struct clock_world *world, const struct berkeley_correction *correction)
 {
     unsigned times = random_below(&world->random, 3) == 0 ? 2 : 1; /* a duplicate */
     int64_t round = world->berkeley.round;
 
     while (times-- > 0) {
-        RECORD(RECORD_MAIN, _("server%u gets a correction of %lld ms"), by->server, (long long)by->ahead_ms);
+        RECORD(RECORD_MAIN, _("server%u gets a correction of %lld ms"), correction->server,
+               (long long)correction->add_ms);
         if (world->variant == CHAT_CORRECTS_TWICE) {
-            berkeley_asked(&world->members[by->server], 1, round);
+            berkeley_asked(&world->members[correction->server], 1, round);
         }
-        berkeley_correct(&world->members[by->server], 1, round, by->ahead_ms);
+        berkeley_correct(&world->members[correction->server], 1, round, correction->add_ms);
     }
 }
 
@@ -103,7 +104,7 @@ static void check(struct clock_world *world, const struct berkeley_corrections *
     int64_t last = INT64_MIN;
 
     for (unsigned i = 0; i < corrections->count; i++) {
-        int64_t shown = clock_of(world, corrections->by[i].server, world->now_ms);
+        int64_t shown = clock_of(world, corrections->items[i].server, world->now_ms);
         first = MIN(shown, first);
         last = MAX(shown, last);
     }
@@ -130,7 +131,7 @@ void chat_clocks_run(uint64_t seed, enum chat_variant variant)
             recorder_violation(CHAT_CLOCKS, _("a round of clock synchronization does not end"));
         }
         for (unsigned i = 0; i < corrections.count; i++) {
-            correct(&world, &corrections.by[i]);
+            correct(&world, &corrections.items[i]);
         }
         check(&world, &corrections, (uint64_t)(world.now_ms - began_ms));
         world.now_ms += random_below(&world.random, PAUSE_MAX_MS);

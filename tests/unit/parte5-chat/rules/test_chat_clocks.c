@@ -70,8 +70,8 @@ static const struct berkeley_options options = {.self = 1, .rtt_max_ms = 20, .sp
 static int64_t correction_of(const struct berkeley_corrections *corrections, unsigned server)
 {
     for (unsigned i = 0; i < corrections->count; i++) {
-        if (corrections->by[i].server == server) {
-            return corrections->by[i].ahead_ms;
+        if (corrections->items[i].server == server) {
+            return corrections->items[i].add_ms;
         }
     }
     fail_msg("server %u is not corrected", server);

@@ -121,6 +121,19 @@ static void every_replication_message_survives_a_round_trip(void **state)
     }
 }
 
+static void the_lowest_bit_of_an_idle_set_on_the_wire_is_the_first_server(void **state)
+{
+    (void)state;
+    const struct replication_message sent = {.type = MESSAGE_PING,
+                                             .idle_set.servers = SERVER_BIT(1) | SERVER_BIT(SERVERS_MAX)};
+    struct chat_message wire = message_from_replication(&sent);
+    struct replication_message received;
+
+    assert_int_equal(wire.idle_set, 0x4000000000000001);
+    assert_true(replication_from_message(&wire, &received));
+    assert_int_equal(received.idle_set.servers, sent.idle_set.servers);
+}
+
 static void a_message_with_one_change_uses_the_service_of_its_type(void **state)
 {
     static const enum chat_service services[CHANGE_TYPE_COUNT] = {
@@ -335,6 +348,7 @@ static void a_message_without_a_sender_is_ignored(void **state)
 }
 
 UNIT_MAIN(TEST(every_replication_message_survives_a_round_trip),
+          TEST(the_lowest_bit_of_an_idle_set_on_the_wire_is_the_first_server),
           TEST(a_message_with_one_change_uses_the_service_of_its_type), TEST(the_longest_message_fits),
           TEST(an_invalid_message_is_refused), TEST(a_write_request_becomes_a_change),
           TEST(a_message_is_published_on_the_topic_of_its_target), TEST(a_history_survives_a_round_trip),
