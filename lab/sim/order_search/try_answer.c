@@ -76,6 +76,12 @@ static const char *in_rules_language(const struct search *search, const char *fu
     return is_in_c ? function : function + strlen("order_");
 }
 
+/* True if the finding is the number of a broken guarantee, so that the judge has a verdict on its run. */
+static bool is_guarantee(unsigned finding)
+{
+    return finding < FINDING_PROBLEM;
+}
+
 /* From the most important kind of finding to the least. */
 enum finding_rank { RANK_PROMISED, RANK_PROBLEM, RANK_NOT_PROMISED };
 
@@ -125,7 +131,7 @@ static void print_commands(struct search *search, unsigned finding)
     if (!own_rule) {
         try_print_argument(out, is_command ? "--program" : "--rule", search->rule);
     }
-    if (finding < FINDING_PROBLEM) {
+    if (is_guarantee(finding)) {
         fprintf(out, "%s    %s", _("\n  As a diagram, in a browser:\n"), lab);
         try_print_argument(out, "report", saved_run_path(search, finding, ""));
         try_print_argument(out, "--out",
@@ -138,7 +144,7 @@ static void print_commands(struct search *search, unsigned finding)
         if (program != NULL) {
             try_print_argument(out, "--program", program);
         }
-    } else if (finding < FINDING_PROBLEM && own_rule && search->task->processes != NULL) {
+    } else if (is_guarantee(finding) && own_rule && search->task->processes != NULL) {
         bool lab_compiles = strstr(lab, "docker ") == lab; /* and the host may have no make */
         fprintf(out, "%s    %s%s %s", _("\n  With real processes:\n"),
                 lab_compiles ? "" : STRING_OF("make %s && ", search->task->name), lab,
@@ -170,7 +176,7 @@ static void print_unsimulated(struct page *page)
 
 static void print_finding(struct search *search, unsigned finding)
 {
-    const struct verdict *verdict = finding < FINDING_PROBLEM ? &search->judgement.verdicts[finding] : NULL;
+    const struct verdict *verdict = is_guarantee(finding) ? &search->judgement.verdicts[finding] : NULL;
     struct page *page = &search->page;
     struct buffer sentence = {0};
 
@@ -180,7 +186,7 @@ static void print_finding(struct search *search, unsigned finding)
     rule_watch_begin();
     search_replay_smallest(search, finding);
     saved_run_write(search, finding);
-    if (finding < FINDING_PROBLEM) {
+    if (is_guarantee(finding)) {
         struct text trace = explanation_without_doubt(verdict);
         buffer_add_format(&sentence, "%s: %.*s.", guarantee_title(finding), (int)trace.length, trace.bytes);
     } else {
