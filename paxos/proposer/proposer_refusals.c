@@ -250,9 +250,10 @@ int refusal_read_ports(struct proposer_process *proposer, struct error *error)
         int64_t port;
         if (list[length] != separator ||
             !text_to_int(text_trim((struct text){list, length}), 1, UINT16_MAX, &port)) {
+            memset(proposer->published_ports, 0, sizeof proposer->published_ports);
             return error_set(error, ERROR_CONFIG,
-                             "PUBLISHED_PORTS must list one port for each address in PROPOSERS, such as "
-                             "8001,8002,8003");
+                             "PUBLISHED_PORTS is ignored, because it does not list one port for each address "
+                             "in PROPOSERS. Redirects use the addresses in PROPOSERS");
         }
         proposer->published_ports[i] = (uint16_t)port;
         list += length + 1;

@@ -116,20 +116,36 @@ def test_a_follower_sends_clients_to_the_leader():
             wait_until(lambda: keeps_the_host(host), f"a redirection to {host}")
 
 
+def redirects(cluster, asked, wanted):
+    """True if a follower, asked as the host `asked`, names the leader as `wanted`. The leader may change."""
+    leader, other = cluster.leader(), follower(cluster)
+    _, _, headers = request(
+        other.address, "POST", "/propose", cluster.command(**SET), Host=asked.format(other)
+    )
+    return headers.get("Location") == f"http://{wanted.format(leader)}/propose"
+
+
+def warnings_about_ports(proposer):
+    return [event for event in proposer.events("fault") if "PUBLISHED_PORTS" in event["message"]]
+
+
 def test_a_client_at_a_published_port_is_sent_to_the_leaders_published_port():
     with Cluster(PUBLISHED_PORTS="801,802, 803") as cluster:
         cluster.start()
-
-        def is_sent(asked, wanted):  # retried, because the leader may change
-            leader, other = cluster.leader(), follower(cluster)
-            _, _, headers = request(
-                other.address, "POST", "/propose", cluster.command(**SET), Host=asked.format(other)
-            )
-            return headers.get("Location") == f"http://{wanted.format(leader)}/propose"
-
         for address in ("localhost:80{.number}", "[fd00::10]:80{.number}", "{.address}"):
-            wait_until(lambda: is_sent(address, address), f"a redirection to {address}")
-        wait_until(lambda: is_sent("localhost:1", "{.address}"), "a redirection to the listed address")
+            wait_until(lambda: redirects(cluster, address, address), f"a redirection to {address}")
+        wait_until(lambda: redirects(cluster, "localhost:1", "{.address}"), "a redirection to PROPOSERS")
+        assert not any(map(warnings_about_ports, cluster.proposers))
+
+
+def test_published_ports_that_do_not_fit_are_ignored_with_one_warning():
+    """Compose gives the first list with fewer PROPOSERS, and the second with an address in PORT_PREFIX."""
+    for ports in "801,802,803,804", "127.0.0.1:801,127.0.0.1:802,127.0.0.1:803", "801,802", "801,802,98003":
+        with Cluster(acceptors=1, PUBLISHED_PORTS=ports) as cluster:
+            cluster.start()
+            wait_until(lambda: redirects(cluster, "localhost:80{.number}", "{.address}"), ports)
+            for proposer in cluster.proposers:
+                assert len(wait_until(lambda: warnings_about_ports(proposer), "the warning")) == 1
 
 
 def test_a_different_command_with_a_used_timestamp_gets_a_warning():

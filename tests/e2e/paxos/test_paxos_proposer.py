@@ -136,9 +136,6 @@ def test_invalid_settings_are_refused():
             ({"ACCEPTORS": "127.0.0.1:1,127.0.0.1:2,127.0.0.1:1"}, "twice, at positions 1 and 3"),
             ({"LEARNERS": "localhost:1,127.0.0.1:1"}, "LEARNERS has 127.0.0.1:1 twice"),
             ({"PROPOSERS": "a:b:c"}, "PROPOSERS"),
-            ({"PUBLISHED_PORTS": "8001"}, "PUBLISHED_PORTS"),
-            ({"PUBLISHED_PORTS": "8001,8002,8003"}, "PUBLISHED_PORTS"),
-            ({"PUBLISHED_PORTS": "8001,98002"}, "PUBLISHED_PORTS"),
             ({"TIMEOUT_MS": "60"}, "TIMEOUT_MS"),
             ({"PORT": "70000"}, "PORT"),
         ):
