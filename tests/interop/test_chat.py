@@ -419,7 +419,11 @@ def test_our_client_sends_a_students_server_no_checks_and_shows_all_its_publicat
         prompt.expect("join geral", "OK")
         wait_until(is_shown_twice, lambda: prompt.shown)
         time.sleep(4)  # our own servers would get a check by now
-        assert services == ["login", "subscribe"], services
+        for _ in range(2):  # between these commands, the client runs the timers that are overdue
+            answered = prompt.shown.count("OK")
+            prompt.type("create sala")
+            wait_until(lambda: prompt.shown.count("OK") > answered, lambda: prompt.shown)
+        assert services == ["login", "subscribe", "channel", "channel"], services
 
 
 def test_our_client_says_once_why_it_cannot_show_a_publication():

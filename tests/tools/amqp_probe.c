@@ -67,7 +67,7 @@ struct probe {
 /* ---- names ---- */
 
 /* Replaces the C library's function. The host "-dead.invalid" never resolves, and "-slow.invalid" does
- * after 1.5 s. */
+ * after 1.5 s. With SHOW_ATTEMPTS, it prints "attempt" at the first look-up of each attempt to connect. */
 int getaddrinfo(const char *host, const char *port, const struct addrinfo *hints, struct addrinfo **found)
 {
     int (*look_up)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
@@ -75,6 +75,9 @@ int getaddrinfo(const char *host, const char *port, const struct addrinfo *hints
     struct addrinfo *others;
 
     *(void **)&look_up = dlsym(RTLD_NEXT, "getaddrinfo");
+    if (getenv("SHOW_ATTEMPTS") != NULL && port != NULL && (hints->ai_flags & AI_NUMERICHOST) != 0) {
+        puts("attempt");
+    }
     if (host[0] == '-' && (hints->ai_flags & AI_NUMERICHOST) != 0) {
         return EAI_NONAME;
     }

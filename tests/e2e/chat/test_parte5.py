@@ -119,6 +119,7 @@ def test_the_broker_repeats_only_a_request_without_an_id_and_only_to_a_primary_t
     with (
         Process("broker") as broker,
         Socket(zmq.DEALER, broker.endpoint("CLIENTS_PORT")) as ana,
+        Socket(zmq.DEALER, broker.endpoint("CLIENTS_PORT")) as bia,
         Socket(zmq.ROUTER, broker.endpoint("SERVERS_PORT")) as server,
     ):
 
@@ -132,12 +133,22 @@ def test_the_broker_repeats_only_a_request_without_an_id_and_only_to_a_primary_t
         def received():
             return msgpack.unpackb(ana.socket.recv_multipart()[1])["data"]
 
+        def drain():
+            """Sends another client's request through the broker. Returns the requests before it."""
+            marker = msgpack.packb({"service": "users", "data": {"request_id": str(uuid.uuid4())}})
+            bia.socket.send_multipart([b"", marker])
+            earlier = []
+            while (frames := server.socket.recv_multipart())[-1] != marker:
+                earlier.append(frames)
+            return earlier
+
         def is_repeated(**data):
             frames = send(**data)
-            repeated = server.socket.poll(1500) and server.socket.recv_multipart() == frames
+            server.socket.poll(1500)  # longer than the broker waits
+            repeated = frames in drain() + drain()  # between the two, the broker runs its overdue timers
             answer_as(server, frames, backup)
             received()
-            return bool(repeated)
+            return repeated
 
         for mark, data in ((unread, {}), (primary, {"request_id": str(uuid.uuid4())})):
             answer_as(server, send(user=f"sets mark {mark}"), mark)

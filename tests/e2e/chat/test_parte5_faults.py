@@ -159,15 +159,25 @@ def test_the_primary_takes_a_ticket_for_a_request_id_but_no_other_address():
 
 def test_our_client_waits_for_a_paused_or_restarted_broker():
     """It retries with the same request id, and its write takes effect once."""
-    with Chat() as chat, chat.client() as client, Prompt(chat, REQUEST_TIMEOUT_MS="1500") as prompt:
+    with (
+        Chat(LOG_LEVEL="debug") as chat,
+        chat.client() as client,
+        Prompt(chat, REQUEST_TIMEOUT_MS="1500") as prompt,
+    ):
         create_ana_and_geral(client)
         prompt.expect("login ana", "OK")
+
+        def count_copies():
+            """Counts the posts that have come from the broker, and not from another server."""
+            received = [event for server in chat.servers.values() for event in server.events("receive")]
+            return sum(event["service"] == "publish" and "from" not in event for event in received)
 
         pause(chat.broker)
         prompt.type("pub geral during the pause")
         time.sleep(4)  # the client retries several times
         resume(chat.broker)
         wait_until(lambda: len(prompt.shown) == 2, lambda: prompt.shown)
+        wait_until(lambda: count_copies() > 1, "a retry")
 
         for i in range(3):
             chat.restart("broker")

@@ -45,7 +45,7 @@ from grpc_peers import (
     request_headers,
     setting,
 )
-from ordem import BUILD, LIMIT, Skip, paused, program, wait_until
+from ordem import BUILD, LIMIT, Skip, paused, process_state, program, wait_until
 from ports import reserved_port
 from pseudo_terminal import PseudoTerminal
 from tap import main
@@ -571,15 +571,26 @@ def test_the_client_reads_a_script_no_faster_than_it_executes_it():
         ) as script,
     ):
         os.set_blocking(script.stdin.fileno(), False)
-        taken = refused = 0
-        while taken < 8 << 20 and refused < 20:  # until 20 writes in a row would block
-            try:
-                taken += os.write(script.stdin.fileno(), b"GET x\n" * 10000)
-                refused = 0
-            except BlockingIOError:
-                refused += 1
-                time.sleep(0.05)
-        script.kill()
+        taken = 0
+
+        def fill_the_pipe():
+            """Returns true if it was full already."""
+            nonlocal taken
+            before = taken
+            with contextlib.suppress(BlockingIOError):
+                while taken < 1 << 20:
+                    taken += os.write(script.stdin.fileno(), b"GET x\n" * 100)
+            return taken == before
+
+        def has_stopped_reading():
+            """A client that wanted more input would not sleep beside a full pipe."""
+            fill_the_pipe()
+            return has_connection(server) and process_state(script.pid) == "S" and fill_the_pipe()
+
+        try:
+            wait_until(has_stopped_reading, "the client to wait for its first answer")
+        finally:
+            script.kill()
         assert taken < 1 << 20
 
 

@@ -27,7 +27,7 @@ import test_parte2 as parte2
 import test_parte3 as parte3
 import test_parte4 as parte4
 from lab_runs import Run, send_signal
-from ordem import LIMIT, alive, program, scratch_folder, wait_until
+from ordem import LIMIT, alive, process_state, program, scratch_folder, wait_until
 from ports import reserved_port
 from rabbitmq import Broker
 from replica_group import (
@@ -184,7 +184,9 @@ def test_durable_messages_and_acknowledged_writes_survive_a_killed_broker():
 
 def test_a_paused_broker_answers_later():
     broker = unusual_broker()
+    pid = int(broker.evaluate("list_to_integer(os:getpid())").strip("{ok, }\n"))
     broker.pause()
+    wait_until(lambda: process_state(pid) == "T", "the broker to stop")
     with socket.create_connection(("127.0.0.1", broker.port)) as connection:
         connection.sendall(b"AMQP\0\0\x09\x01")
         assert select.select([connection], [], [], 0.5)[0] == [], "a paused broker answered"

@@ -3,7 +3,6 @@
 
 import json
 import sys
-import time
 import uuid
 
 import grpc
@@ -115,7 +114,14 @@ def test_a_killed_node_gets_its_unapplied_commands_again():
         slow = store.start("node2", NET_DELAY_MS="60000")
         sender.set("x", 1)
         slow.wait_for("fault", where=lambda event: "message_uuid" in event)
-        time.sleep(1)  # the node must acknowledge nothing in this time
+
+        # The node acknowledges an invalid message at once. A wrong one for the command would come first.
+        queue = store.name("node2")
+        stranger = Stranger(store.broker)
+        stranger.publish("", queue, "invalid")
+        stranger.close()
+        slow.wait_for("discard")
+        wait_until(lambda: store.broker.count_messages(queue)[queue] < 2, "an acknowledgement")
         slow.kill()
         again = store.start("node2")
         wait_until(lambda: again.store() == {"x": 1}, "the command that was held")

@@ -5,7 +5,6 @@ import concurrent.futures
 import json
 import subprocess
 import sys
-import time
 import uuid
 
 import grpc
@@ -97,7 +96,8 @@ def test_a_node_that_is_alone_does_not_skip_missing_commands():
         first.restart()
         first.wait_for("hold")
 
-        time.sleep(33)  # longer than GIVE_UP_MS
+        # The node asks every 0.6 s, so sixty requests take longer than GIVE_UP_MS.
+        wait_until(lambda: len(first.events("recover")) > 60 or delivered_seqs(first), first.screen)
         assert delivered_seqs(first) == []
         second.restart()
         sequencer.restart()

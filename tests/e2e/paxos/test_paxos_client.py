@@ -727,15 +727,23 @@ def test_the_client_polls_the_members_for_its_page():
 def test_members_are_not_polled_without_an_open_page():
     with Cluster(proposers=0, acceptors=1, clients=1, PROPOSERS=dead_address()) as cluster:
         client = cluster.start().clients[0]
-        client.get("/cluster")
-        counts = [0]
+
+        def count_requests():
+            """Asks through the client, so the answer also shows that the client's event loop has run."""
+            return wait_until(lambda: client.get("/members/acceptor-1/stats")[1].get("requests"), "the count")
+
+        def is_polled():
+            before = count_requests()
+            client.get("/cluster")
+            return count_requests() > before + 1
 
         def is_quiet():
-            counts.append(cluster.acceptors[0].get("/stats")[1]["requests"])
+            before = count_requests()
             time.sleep(2.5)  # longer than the interval between two polls
-            # Only this request is new.
-            return cluster.acceptors[0].get("/stats")[1]["requests"] == counts[-1] + 1
+            count_requests()  # a poll that is overdue leaves now
+            return count_requests() == before + 2
 
+        wait_until(is_polled, "a poll for the open page")
         wait_until(is_quiet, "the client to stop polling")
 
 

@@ -86,6 +86,12 @@ def paused(process):
         process.send_signal(signal.SIGCONT)
 
 
+def process_state(pid):
+    """Returns the kernel's letter for a process: R if it can run, S if it waits, T if it is stopped."""
+    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+        return file.read().rpartition(")")[2].split()[0]
+
+
 def early_exit(name, process, screen):
     """Returns the exception for a process that exited while a test waited for it."""
     kind = PortBusy if "address already in use" in screen.lower() else AssertionError
