@@ -7,12 +7,14 @@ import select
 import shutil
 import socket
 import ssl
+import struct
+import subprocess
 import sys
 import threading
 import time
 
 from amqp import Probe, certificate, unique
-from ordem import LIMIT, scratch_folder, wait_until
+from ordem import LIMIT, program, scratch_folder, wait_until
 from ports import reserved_port
 from rabbitmq import shared_broker
 from tap import main
@@ -23,13 +25,13 @@ from tap import main
 def refusal(url, **settings):
     """Returns the one line that a link logs if it never connects, and checks that no output has the
     password."""
-    with Probe(url, "exchange:any", **settings) as probe:
+    with Probe(url, "exchange:any", SHOW_ATTEMPTS="yes", **settings) as probe:
         probe.wait_for("state disconnected")
         probe.ping()
-        time.sleep(1)  # further attempts must not repeat the line
-        assert len(probe.log("connect")) == 1, probe.log()
-
+        probe.wait_for("attempt", 4)  # so three have failed
         probe.leave()
+
+        assert len(probe.log("connect")) == 1, probe.log()
         assert probe.lines("state connected") == []
         everything = "".join(probe.lines()) + probe.screen() + str(probe.log())
         assert "secret" not in everything, everything
@@ -369,6 +371,43 @@ def test_a_history_that_is_wrongly_reported_as_empty_is_read_again():
         recovered.set()
         probe.connected()
         assert probe.bodies("look") == [1, 2, 3]
+
+
+# ---- a broker that allows only durable queues ----
+
+PERMISSION = "deprecated_features.permit.transient_nonexcl_queues = true"
+
+
+def refuse_the_queue(piece):
+    """Replaces queue.declare-ok by the connection.close of RabbitMQ 4.3."""
+    reason = b"INTERNAL_ERROR - Feature `transient_nonexcl_queues` is deprecated.\n"
+    close = struct.pack(">HHHB", 10, 50, 541, len(reason)) + reason + struct.pack(">HH", 50, 10)
+    is_declare_ok = piece[7:11] == struct.pack(">HH", 50, 11)
+    return struct.pack(">BHI", 1, 0, len(close)) + close + b"\xce" if is_declare_ok else piece
+
+
+def test_a_short_program_names_the_remedies_for_a_refused_non_durable_queue():
+    with Proxy(edit_answer=refuse_the_queue) as proxy:
+        settings = {"AMQP_URL": f"amqp://127.0.0.1:{proxy.port}", "QUEUE_SUFFIX": unique("")}
+        done = subprocess.run(
+            [program("parte3-short"), "sequencer"],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=LIMIT,
+            env=os.environ | settings | {"AMQP_DURABLE": "no"},
+        )
+    assert done.returncode == 1 and "AMQP_DURABLE" in done.stderr and PERMISSION in done.stderr, done
+
+
+def test_a_link_names_the_remedies_for_a_refused_non_durable_queue():
+    with (
+        Proxy(edit_answer=refuse_the_queue) as proxy,
+        Probe(f"amqp://127.0.0.1:{proxy.port}", "queue:" + unique("q"), AMQP_DURABLE="no") as probe,
+    ):
+        line = wait_until(lambda: probe.log("connect"), "the refusal")[0]["message"]
+        assert "AMQP_DURABLE" in line and PERMISSION in line, line
+        probe.leave()
 
 
 # ThreadSanitizer: a thread looks up names.
