@@ -42,6 +42,7 @@ struct log_options {
     bool screen_json;     /* LOG_FORMAT=json */
     bool screen_short;    /* LOG_FORMAT=short */
     bool at_terminal;     /* the screen is a terminal */
+    bool is_interactive;  /* that terminal is not also the log of a container */
     bool digests_ids;     /* see log_short.h */
     bool colour;          /* the screen is a terminal that shows colours */
     int screen;           /* a file descriptor, not owned; -1 for none */

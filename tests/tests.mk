@@ -113,7 +113,7 @@ $(filter-out $(chat_sims) $(paxos_sims),$(sim_tests)): $(call objects,$(sim_sour
 
 # The second simulation of Paxos has rules with tiny limits. They take the place of those in libpaxos.a.
 $(OUT)/tests/sim/test_paxos_tiny: $(patsubst %.c,$(OUT)/obj/%.tiny.o,$(wildcard paxos/rules/*.c))
-$(OUT)/obj/paxos/%.tiny.o: private CPPFLAGS += -DPAXOS_TINY_LIMITS
+$(OUT)/obj/paxos/%.tiny.o: private ALL_CPPFLAGS += -DPAXOS_TINY_LIMITS
 $(OUT)/obj/paxos/%.tiny.o: paxos/%.c $(compiler) | ready
 	$(compile)
 
@@ -127,7 +127,7 @@ fuzz_flags := -std=c11 -gline-tables-only -O1 -fno-sanitize-recover=all
 fuzzed_sources := $(core_sources) $(net_sources) $(lab_sources) $(paxos_sources) $(chat_sources)
 
 # No fuzzer links these parts of the lab.
-not_fuzzed := compose demo play run sim
+not_fuzzed := compose demo guide play run sim
 fuzzed_sources := $(filter-out $(not_fuzzed:%=lab/%/%) $(wildcard lab/*.c lab/live/*.c),$(fuzzed_sources))
 
 build/fuzz/libfuzzed.a: $(patsubst %.c,build/fuzz/obj/%.o,$(fuzzed_sources))
@@ -137,7 +137,7 @@ build/fuzz/libfuzzed.a: $(patsubst %.c,build/fuzz/obj/%.o,$(fuzzed_sources))
 build/fuzz/obj/%.o: %.c | ready
 	$(call say,CLANG,$<)
 	$(Q)mkdir -p $(@D) && \
-		clang $(CPPFLAGS) $(fuzz_flags) -fsanitize=fuzzer-no-link,address,undefined -MMD -MP -c -o $@ $<
+		clang $(ALL_CPPFLAGS) $(fuzz_flags) -fsanitize=fuzzer-no-link,address,undefined -MMD -MP -c -o $@ $<
 
 $(foreach source,$(fuzzer_sources),$(eval build/fuzz/$(basename $(notdir $(source))): build/fuzz/obj/$(source:.c=.o)))
 $(fuzzers): build/fuzz/libfuzzed.a $(llhttp_objects)

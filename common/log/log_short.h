@@ -14,6 +14,7 @@ struct log_short_style {
     bool
         at_terminal; /* otherwise a program may read the line: it gets all fields, under their logged names */
     bool digests_ids; /* `id` is a digest of the UUID, because all UUIDs of one Paxos client begin alike */
+    bool omits_node;  /* Compose names it before the line */
 };
 
 /* Appends the short form of a JSON log line, without a newline; false if it is not a log line.

@@ -1,8 +1,15 @@
 #include "lab/history/sentence.h"
 
 #include "common/base/words.h"
+#include "lab/base/shortening.h"
 
-#define VALUE_MAX 60 /* bytes; longer values are shortened */
+#include <sys/param.h>
+
+#define VALUE_MAX 60 /* columns; longer values are shortened */
+
+/* A shortened value still differs from this many texts before and after it in the logs. A comparison with all
+ * texts would take quadratic time in an export of all events. */
+#define NEIGHBOURS 200
 
 void sentence_add_parts(struct buffer *out, const struct history *history, const char *clause,
                         const struct sentence_part *parts)
@@ -35,14 +42,15 @@ void describe_name(struct buffer *out, const struct history *history, int64_t te
 
 void describe_value(struct buffer *out, const struct history *history, int64_t value)
 {
-    struct text text = history_text(history, value);
+    struct shortening shortening = {.text = history_text(history, value)};
 
-    if (text.length <= VALUE_MAX) {
-        buffer_add_text(out, text);
-        return;
+    if (shortening.text.length > VALUE_MAX) {
+        int64_t end = MIN(value + NEIGHBOURS, (int64_t)history->texts.count);
+        for (int64_t other = MAX(value - NEIGHBOURS, 0); other < end; other++) {
+            shortening_compare(&shortening, history_text(history, other));
+        }
     }
-    buffer_add_text(out, text_cut(text, VALUE_MAX - strlen("...")));
-    buffer_add_string(out, "...");
+    shortening_add(out, &shortening, VALUE_MAX);
 }
 
 void describe_process(struct buffer *out, const struct history *history, int64_t process)

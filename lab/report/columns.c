@@ -1,6 +1,7 @@
 #include "lab/report/columns.h"
 
 #include "common/base/words.h"
+#include "lab/base/shortening.h"
 #include "lab/history/sentence.h"
 
 #include <sys/param.h>
@@ -32,17 +33,18 @@ void column_fit(struct column *column, size_t least, size_t most)
     column->width = MIN(widest, most);
 }
 
-/* Returns the width that it has used. */
-static size_t print_cell(const struct page *page, const struct column_cell *cell, size_t width)
+/* Appends a cell, cut to the width of its column. The reader may compare it with any cell of the table. */
+static void add_cut_cell(struct buffer *out, const struct column *columns, size_t count,
+                         const struct column *own, size_t own_row)
 {
-    struct text text = text_of(cell->text);
+    struct shortening cell = {.text = text_of(own->cells[own_row].text)};
 
-    if (text_width(text) <= width) {
-        page_print(page, cell->style, cell->text);
-        return text_width(text);
+    for (const struct column *column = columns; column < columns + count; column++) {
+        for (size_t row = 0; row < column->count; row++) {
+            shortening_compare(&cell, text_of(column->cells[row].text));
+        }
     }
-    page_print(page, cell->style, STRING_OF("%.*s…", (int)text_of_width(text, width - 1).length, text.bytes));
-    return width;
+    shortening_add(out, &cell, own->width);
 }
 
 /* True if the column adds only spaces to this row. */
@@ -56,15 +58,20 @@ static bool is_blank(const struct column *column, size_t row)
 static void print_row(const struct page *page, const struct column *columns, size_t count, size_t row)
 {
     size_t padding = 0; /* of the previous cell; a line does not end in spaces */
+    size_t filled = count;
 
-    while (count > 0 && is_blank(&columns[count - 1], row)) {
-        count--;
+    while (filled > 0 && is_blank(&columns[filled - 1], row)) {
+        filled--;
     }
-    for (const struct column *column = columns; column < columns + count; column++) {
+    for (const struct column *column = columns; column < columns + filled; column++) {
         fprintf(page->out, "%*s%s", (int)padding, "", column->margin);
         padding = column->width;
         if (row < column->count) {
-            padding -= print_cell(page, &column->cells[row], column->width);
+            struct buffer cell = {0};
+            add_cut_cell(&cell, columns, count, column, row);
+            page_print(page, column->cells[row].style, buffer_string(&cell));
+            padding -= text_width(buffer_text(&cell));
+            buffer_free(&cell);
         }
     }
     fputc('\n', page->out);
@@ -84,28 +91,37 @@ void columns_print(const struct page *page, const struct column *columns, size_t
 
 /* ---- what a replica did ---- */
 
-/* Returns NULL if the event is not a step. The verbs have equal widths, so that the commands line up. */
-static const char *form_of_step(const struct history *history, const struct event *event)
+void column_add_step_of_kind(struct column *column, enum event_kind kind, struct text command)
 {
-    switch (event->kind) {
-    case EVENT_DELIVER:
-        return N_("deliver {1}");
-    case EVENT_HOLD:
-        return N_("hold    {1}");
-    case EVENT_DISCARD:
-        return N_("discard {1}");
-    case EVENT_FAULT:
-        return history_is_fault(history, event, "loss") ? N_("lost    {1}") : NULL;
-    case EVENT_RECOVER:
-        return event->recover.installed && event->seq > 0 ? N_("copy up to {1}") : NULL;
-    default:
-        return NULL;
-    }
+    /* The verbs have equal widths, so that the commands line up. */
+    static const char *const forms[] = {[EVENT_DELIVER] = N_("deliver {1}"),
+                                        [EVENT_HOLD] = N_("hold    {1}"),
+                                        [EVENT_DISCARD] = N_("discard {1}"),
+                                        [EVENT_FAULT] = N_("lost    {1}"),
+                                        [EVENT_RECOVER] = N_("copy up to {1}")};
+    struct buffer step = {0};
+
+    sentence_add(&step, NULL, _(forms[kind]), the_text(command));
+    column_add(column, kind == EVENT_DELIVER ? STYLE_PLAIN : STYLE_DOUBT, buffer_text(&step));
+    buffer_free(&step);
 }
 
-bool event_is_step(const struct history *history, uint32_t event)
+bool event_is_step(const struct history *history, uint32_t number)
 {
-    return form_of_step(history, &history->events[event]) != NULL;
+    const struct event *event = &history->events[number];
+
+    switch (event->kind) {
+    case EVENT_DELIVER:
+    case EVENT_HOLD:
+    case EVENT_DISCARD:
+        return true;
+    case EVENT_FAULT:
+        return history_is_fault(history, event, "loss");
+    case EVENT_RECOVER:
+        return event->recover.installed && event->seq > 0;
+    default:
+        return false;
+    }
 }
 
 struct text json_as_typed(struct text json)
@@ -149,13 +165,11 @@ static void describe_numbered(struct buffer *out, const struct history *history,
 
 void column_add_step(struct column *column, const struct history *history, uint32_t event)
 {
-    const struct sentence_part command = {describe_numbered, event};
-    enum style style = history->events[event].kind == EVENT_DELIVER ? STYLE_PLAIN : STYLE_DOUBT;
-    struct buffer step = {0};
+    struct buffer command = {0};
 
-    sentence_add(&step, history, _(form_of_step(history, &history->events[event])), command);
-    column_add(column, style, buffer_text(&step));
-    buffer_free(&step);
+    describe_numbered(&command, history, event);
+    column_add_step_of_kind(column, history->events[event].kind, buffer_text(&command));
+    buffer_free(&command);
 }
 
 /* True if the step writes this key. For a copied state, the last command that it contains decides. */

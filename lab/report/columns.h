@@ -1,15 +1,15 @@
-/* Text in columns, usually one for each replica. `lab compare` and `lab demo PART PART` print with it. */
+/* Text in columns, usually one for each replica. `lab compare`, the demos and the guide print with it. */
 #ifndef ORDEM_COLUMNS_H
 #define ORDEM_COLUMNS_H
 
 #include "lab/report/report_page.h"
 
 #define COLUMN_ROWS_MAX 16
-#define COLUMN_TEXT_MAX 200 /* bytes of a cell */
+#define COLUMN_TEXT_MAX 320 /* bytes of a cell; the longest key fits */
 
 struct column {
     const char *margin; /* precedes each cell */
-    size_t width;       /* a longer cell is cut */
+    size_t width;       /* a longer cell is cut, so that it still differs from the other cells */
     struct column_cell {
         char text[COLUMN_TEXT_MAX];
         enum style style;
@@ -40,6 +40,9 @@ bool event_is_step(const struct history *history, uint32_t event);
 
 /* Adds a cell such as "deliver #2 x = 1". Any other step than a delivery stands out. */
 void column_add_step(struct column *column, const struct history *history, uint32_t event);
+
+/* The same without a history. `command` is "#2 x = 1", or "#2" for a copy. */
+void column_add_step_of_kind(struct column *column, enum event_kind kind, struct text command);
 
 /* Adds the replica's steps that are about writes of this key, or "(nothing)". Accepts HISTORY_NONE. */
 void column_add_steps(struct column *column, const struct history *history, uint32_t replica,

@@ -106,12 +106,20 @@ static uint32_t find_final_value(const struct report *report, const struct diffe
     return history_value_at(&report->history, difference->last_set[replica]);
 }
 
-static struct text final_value(const struct report *report, const struct difference *difference,
-                               uint32_t process)
+/* A value that is not that of the first replica stands out. */
+static void add_final_values(struct table *table, const struct report *report,
+                             const struct difference *difference)
 {
-    uint32_t value = find_final_value(report, difference, process);
+    uint32_t first = find_final_value(report, difference, table->processes[0]);
 
-    return value != NAMES_NONE ? history_text(&report->history, value) : text_of(_("not set"));
+    for (size_t r = 0; r < table->replicas; r++) {
+        uint32_t value = find_final_value(report, difference, table->processes[r]);
+        struct buffer cell = {0};
+        sentence_add(&cell, &report->history, "{1}",
+                     value != NAMES_NONE ? the_value(value) : the_text(text_of(_("not set"))));
+        column_add(&table->columns[1 + r], value == first ? STYLE_PLAIN : STYLE_BAD, buffer_text(&cell));
+        buffer_free(&cell);
+    }
 }
 
 /* Returns the index of the key that the explanation of convergence is about. Its first line sets that key. */
@@ -164,11 +172,7 @@ static void print_differences(const struct page *page, size_t most)
         bool is_last = row + 1 == shown;
         const struct difference *difference = &judgement->differences[is_last ? MAX(row, told) : row];
         column_add(&table.columns[0], STYLE_PLAIN, history_text(&report->history, difference->key));
-        for (size_t r = 0; r < table.replicas; r++) {
-            struct text value = final_value(report, difference, table.processes[r]);
-            bool same = text_equal(value, final_value(report, difference, table.processes[0]));
-            column_add(&table.columns[1 + r], same ? STYLE_PLAIN : STYLE_BAD, value);
-        }
+        add_final_values(&table, report, difference);
     }
     table_print(page, &table, _("Keys that end differently"));
     if (shown < judgement->difference_count) {

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The Compose service guide, without Docker: its steps, and then the replicas' values."""
+"""The Compose service guide, without Docker: its steps, and then what the replicas deliver."""
 
 import contextlib
 import datetime
@@ -24,6 +24,10 @@ from tap import main
 PREFIX = "cluster-store-1  | "  # Compose's longest
 FILES = ["p*/tools.yml", "parte5-chat/tools.ha.yml"]
 UNDER_LOAD = {"ts": "2100-01-01T00:00:00Z"}  # no second has passed since a line with this time
+AGREE = "✓ the replicas agree on this key now"
+DIFFER = "✗ the replicas differ: same writes, different orders"
+CANNOT_TELL = "? the log cannot tell: write the key again to compare"
+CHAT = ("parte5", "broker", "server1", "server2", "server3")
 
 
 class Guide:
@@ -60,14 +64,29 @@ class Guide:
         wait_until(lambda: last_lines() == list(lines), lambda: f"{lines} after {self.text()}")
 
     def steps(self):
-        wait_until(lambda: self.text().endswith(" logs guide\n"), self.text)
+        wait_until(lambda: self.text().endswith("/steps\n"), self.text)
         return self.text()[self.text().index("-----") :]
 
-    def log(self, *events):
+    def last_table(self):
+        return self.text().split("\n\n")[-1]
+
+    def has_read_all(self):
+        path = self.folder.path / "log.jsonl"
+        files = [file for file in Path(f"/proc/{self.process.pid}/fd").iterdir() if file.resolve() == path]
+        positions = [(file.parent.parent / "fdinfo" / file.name).read_text().split()[1] for file in files]
+        return str(path.stat().st_size) in positions
+
+    def await_reaction(self):
+        """The guide reads, prints and reads again. So it has reacted to a line when it has read later ones."""
+        for _ in range(3):
+            self.log({"node": "test", "event": "note"})
+            wait_until(self.has_read_all, "the guide to read the log")
+
+    def log(self, *events, name="log.jsonl"):
         """Appends all lines at once. Their time is past, so the guide need not wait for a silence."""
         past = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=5)
         start = {"ts": past.isoformat(), "level": "info"}
-        with open(self.folder.path / "log.jsonl", "a") as file:
+        with open(self.folder.path / name, "a") as file:
             file.write("".join(json.dumps(start | event, separators=(",", ":")) + "\n" for event in events))
 
     def start(self, *names):
@@ -81,17 +100,28 @@ class Guide:
         self.locks.pop(name).close()
 
     def elect(self, name):
-        self.log({"node": name, "event": "elect"}, {"node": name, "event": "clock", "state": "round"})
-
-    def delivery(self, name, key, value):
-        self.deliveries[name] += 1
-        command = {"message_uuid": "1", "command_type": "SET", "key": key, "value": value}
-        return {"node": name, "event": "deliver", "ordem_local": self.deliveries[name]} | command
-
-    def deliver(self, key, *values):
-        """One value for each node; with None, that node delivers nothing."""
         self.log(
-            *(self.delivery(name, key, value) for name, value in zip(NODES, values) if value is not None)
+            {"node": name, "event": "elect", "state": "leads"},
+            {"node": name, "event": "clock", "state": "round"},
+        )
+
+    def delivery(self, name, key, value, **fields):
+        """The key and the value identify the write, unless `fields` has its message_uuid."""
+        self.deliveries[name] += 1
+        command = {"message_uuid": f"{key}-{value}"[-40:], "command_type": "SET", "key": key, "value": value}
+        return {"node": name, "event": "deliver", "ordem_local": self.deliveries[name]} | command | fields
+
+    def deliver(self, key, *orders):
+        """Each node delivers the values of its list, or the characters of its string."""
+        self.log(*(self.delivery(name, key, value) for name, order in zip(NODES, orders) for value in order))
+
+    def post(self, seq, servers, **fields):
+        """The first server is the primary."""
+        post = {"command_type": "publish", "sender_id": "ana", "key": "sala", "seq": seq, "epoch": 1} | fields
+        post["message_uuid"] = f"post-{seq}"
+        self.log(
+            *({"node": f"server{number}", "event": "deliver"} | post for number in reversed(servers)),
+            {"node": f"server{servers[0]}", "event": "send"} | post,
         )
 
 
@@ -119,7 +149,7 @@ def commands_in(text):
 
 def commands_of(part, **settings):
     with played(arguments_by_part()[part], **settings) as guide:
-        return commands_in(guide.steps())
+        return commands_in(guide.steps().replace(str(guide.folder.path), "/group"))
 
 
 # ---- the steps ----
@@ -131,7 +161,7 @@ def test_the_steps_of_each_part_fit_one_screen_in_both_languages():
         screens = []
         for language in "C.UTF-8", "pt_BR.UTF-8":
             with played(arguments, LC_ALL=language, ACCOUNTS="passwords" * part.endswith("ha")) as guide:
-                screens.append(guide.steps())
+                screens.append(guide.steps().replace(str(guide.folder.path), "/group"))
             rows = [math.ceil(len(PREFIX + line) / 80) for line in screens[-1].splitlines()]
             wrapped = [line for line, count in zip(screens[-1].splitlines(), rows) if count > 1]
             assert sum(rows) <= 23 and all(line.startswith("  ") for line in wrapped), screens[-1]
@@ -147,7 +177,7 @@ def test_the_race_by_hand_needs_a_restart_that_keeps_the_ports():
         "docker compose run --rm prompt node2",
         "docker compose run --rm core demo parte3 --short",
         "PORTS=400 LOG_FORMAT=short docker compose up",
-        "docker compose logs guide",
+        "docker compose exec guide cat /group/steps",
     ]
     assert not [line for line in commands_of("parte1", LAG_MS="3000", LOG_FORMAT="short") if " up" in line]
 
@@ -165,6 +195,25 @@ def test_paxos_names_its_page_a_follower_for_curl_and_each_new_leader():
         guide.stop("proposer-1")
         guide.elect("proposer-4")
         guide.ends_with("proposer-4 is the leader now. To start proposer-1 again:", "docker start proposer-1")
+        saved = guide.folder.path / "steps"
+        wait_until(lambda: "proposer-4 is the leader now" in saved.read_text(), saved.read_text)
+
+
+def test_the_last_command_shows_the_steps_alone():
+    with played() as guide:
+        steps = guide.steps()
+        guide.deliver("x", "1", "1", "1")
+        guide.ends_with(AGREE)
+        assert Path(steps.split()[-1]).read_text() == steps
+
+
+def test_each_write_by_curl_has_its_own_id():
+    (command,) = [line for line in commands_of("paxos") if line.startswith("curl ")]
+    for page in "README.md", "README.pt-BR.md":
+        assert command.replace(":8002", ":8001") in (Path(ROOT) / "paxos" / page).read_text()
+    script = f'RANDOM=1; date() {{ echo 7; }}; curl() {{ echo "$4"; }}; {command}; {command}'
+    first, second = map(json.loads, subprocess.check_output(["bash", "-c", script]).splitlines())
+    assert (first["clientId"], first["timestamp"]) != (second["clientId"], second["timestamp"])
 
 
 def test_the_chat_registers_only_where_it_has_passwords():
@@ -173,107 +222,260 @@ def test_the_chat_registers_only_where_it_has_passwords():
     assert commands_of("parte5-ha", ACCOUNTS="passwords")[1:6] == ["register ana", *session]
 
 
-# ---- the replicas' values ----
+# ---- what the replicas deliver ----
 
 
 # Tier: edit
-def test_after_the_demo_of_parte1_the_guide_shows_what_the_nodes_hold():
+def test_after_the_demo_of_parte1_the_guide_shows_the_order_and_the_loss():
     with multicast() as group, Guide(group.folder, "parte1", *NODES) as guide:
         guide.steps()
         group.race()
         guide.ends_with(
             "node1  node2  node3",
+            "deliver k1 = A  deliver k1 = A  deliver k1 = B",
+            "deliver k1 = B  deliver k1 = B  deliver k1 = A",
+            "deliver k2 = C  deliver k2 = C",
             "k1 is B  k1 is B  k1 is A",
             "k2 is C  k2 is C  k2 is not set",
-            "✗ the replicas differ now",
+            "… node3 has not delivered k2 = C",
+            DIFFER,
         )
 
 
-def test_replicas_differ_agree_again_and_an_old_difference_stays_visible():
+def test_a_late_replica_is_named_until_it_delivers():
     with played() as guide:
-        guide.deliver("x", "1", "2", None)
-        guide.ends_with("x is 1  x is 2  x is not set", "✗ the replicas differ now")
-        guide.deliver("x", "2", None, "2")
-        guide.ends_with("x is 2  x is 2  x is 2", "✓ the replicas agree on this key now")
-        guide.deliver("y", "a", "a", "b")
-        guide.ends_with("node1  node2  node3", "y is a  y is a  y is b", "✗ the replicas differ now")
-        guide.deliver("z", 1, 1.0, 1)
-        guide.ends_with("z is 1  z is 1  z is 1", "y is a  y is a  y is b", "✗ the replicas differ now")
+        guide.log(*(guide.delivery(name, "x", "1", seq=1) for name in NODES))
+        guide.log(*(guide.delivery(name, "x", "2", seq=2) for name in NODES[:2]))
+        first_rows = "node1  node2  node3", "  ".join(["deliver #1 x = 1"] * 3)
+        second = "deliver #2 x = 2"
+        guide.ends_with(
+            *first_rows, f"{second}  {second}", "x is 2  x is 2  x is 1", "… node3 has not delivered x = 2"
+        )
+        guide.log(guide.delivery("node3", "x", "2", seq=2))
+        guide.ends_with(*first_rows, f"{second}  {second}  {second}", "x is 2  x is 2  x is 2", AGREE)
 
 
-def test_a_value_that_the_log_does_not_show_is_omitted():
-    unknown = "? the values marked ? are unknown"
+def test_a_race_gets_its_cross_only_when_two_replicas_have_both_writes():
+    with played() as guide:
+        guide.deliver("x", "1", "2")
+        guide.ends_with(
+            "x is 1  x is 2  x is not set",
+            "… node1 has not delivered x = 2",
+            "… node2 has not delivered x = 1",
+            "… node3 has not delivered x = 1, x = 2",
+        )
+        guide.deliver("x", "", "1", "1")  # the values are equal, but x = 2 is still on its way
+        guide.ends_with("… node1 has not delivered x = 2", "… node3 has not delivered x = 2")
+        guide.deliver("x", "2", "", "2")
+        guide.ends_with("x is 2  x is 1  x is 2", DIFFER)
+
+        spellings = zip(NODES, (1, 1.0, 1))
+        guide.log(*(guide.delivery(name, "y", one, message_uuid="y") for name, one in spellings))
+        guide.ends_with("x is 2  x is 1  x is 2", "y is 1  y is 1  y is 1", DIFFER)  # x stays visible
+        guide.deliver("x", "3", "3", "3")
+        guide.ends_with("x is 3  x is 3  x is 3", AGREE)
+
+
+def test_a_write_is_known_by_its_id():
+    with played() as guide:
+        guide.deliver("x", "12", "12", "12")
+        guide.log(*(guide.delivery(name, "x", "1", message_uuid="third") for name in NODES[:2]))
+        guide.ends_with("x is 1  x is 1  x is 2", "… node3 has not delivered x = 1")
+
+
+def test_a_repeated_delivery_is_not_called_another_order():
+    with played() as guide:
+        guide.deliver("x", "12", "121", "122")
+        guide.ends_with(
+            "deliver x = 1  deliver x = 2",
+            "x is 2  x is 1  x is 2",
+            "✗ the replicas differ: node2 delivered a write again",
+        )
+
+
+def test_a_lost_write_stays_until_a_later_one_replaces_it_everywhere():
+    with played() as guide:
+        guide.deliver("x", "1", "1")
+        guide.ends_with("… node3 has not delivered x = 1")
+        guide.deliver("y", "a", "a", "a")
+        guide.ends_with("y is a  y is a  y is a", "… node3 has not delivered x = 1")
+        guide.deliver("x", "2", "2", "2")  # a rule that ignores older writes has the same log
+        guide.ends_with("x is 2  x is 2  x is 2", AGREE)
+
+
+def test_the_column_of_a_late_replica_begins_at_the_same_write():
+    with played() as guide:
+        guide.deliver("x", "123456", "123456", "1234")
+        guide.ends_with(
+            "node1  node2  node3",
+            *("  ".join([f"deliver x = {value}"] * count) for value, count in zip("3456", (3, 3, 2, 2))),
+            "x is 6  x is 6  x is 4",
+            "… node3 has not delivered x = 5, x = 6",
+        )
+
+
+def test_a_value_that_the_log_does_not_show_gets_its_reason():
     with played() as guide:
         guide.deliver("x", "1", "1", "1")
         guide.stop("node3")
         guide.deliver("x", "2", "2")
-        guide.ends_with("x is 2  x is 2  (down)", "✓ the replicas agree on this key now")
+        guide.ends_with("deliver x = 2  deliver x = 2", "x is 2  x is 2", AGREE)
+        assert "(down)" in guide.last_table()
 
         guide.start("node3")
-        guide.ends_with("x is 2  x is 2  x is not set", "✗ the replicas differ now")
+        guide.ends_with("x is 2  x is 2  x is not set", "… node3 has not delivered x = 1, x = 2")
+        assert "(starts empty)" in guide.last_table()
         guide.log({"node": "node3", "event": "recover", "installed_seq": 2, "keys": 1})
-        guide.ends_with("x is 2  x is 2  x: ?", unknown)
+        guide.ends_with("x is 2  x is 2  x: copy up to #2", CANNOT_TELL)
         guide.deliver("x", "3", "3", "3")
-        guide.ends_with("x is 3  x is 3  x is 3", "✓ the replicas agree on this key now")
+        guide.ends_with("x is 3  x is 3  x is 3", AGREE)
 
         guide.deliveries["node1"] += 1  # the log lacks a delivery, which may have written x
         guide.deliver("y", "4", "4", "4")
-        guide.ends_with("x: ?  x is 3  x is 3", "y is 4  y is 4  y is 4", unknown)
+        guide.ends_with("x: gap in the log  x is 3  x is 3", "y is 4  y is 4  y is 4", CANNOT_TELL)
 
         guide.stop("node2")
         guide.stop("node3")
         guide.deliver("y", "5")
-        guide.ends_with("y is 5  (down)  (down)", "? fewer than two replicas are running")
+        guide.ends_with("y is 5", "? fewer than two replicas are running")
+
+
+def test_a_restarted_leader_and_its_followers_keep_their_values():
+    copy = {"event": "recover", "installed_seq": 1, "keys": 1}
+    with played() as guide:
+        guide.log(*(guide.delivery(name, "x", "apple", seq=1, epoch=1) for name in NODES))
+        guide.stop("node1")
+        guide.start("node1")
+        guide.log(copy | {"node": "node1", "from": "disk", "epoch": 1})
+        guide.log(*(copy | {"node": name, "from": "node1", "epoch": 2} for name in NODES[1:]))
+        guide.ends_with("  ".join(["copy up to #1"] * 3), "  ".join(["x is apple"] * 3), AGREE)
 
 
 def test_a_snapshot_has_the_values_of_its_sender_unless_that_peer_has_moved_on():
     snapshot = {"event": "recover", "installed_seq": 1, "keys": 1, "from": "node1"}
     with played() as guide:
-        guide.log(guide.delivery("node1", "x", "1") | {"seq": 1}, snapshot | {"node": "node2"})
-        guide.log(guide.delivery("node1", "x", "2") | {"seq": 2}, snapshot | {"node": "node3"})
-        guide.ends_with("x is 2  x is 1  x: ?", "✗ the replicas differ now")
+        guide.log(guide.delivery("node1", "x", "1", seq=1), snapshot | {"node": "node2"})
+        guide.log(guide.delivery("node1", "x", "2", seq=2), snapshot | {"node": "node3"})
+        guide.ends_with(
+            "x is 2  x is 1  x: copy up to #1",
+            "… node2 has not delivered x = 2",
+            "… node3 has not delivered x = 2",
+        )
 
 
 def test_of_many_keys_the_guide_shows_a_few_and_claims_nothing_about_a_forgotten_one():
     with played() as guide:
         writes = [guide.delivery(name, f"k{key}", "a") | UNDER_LOAD for key in range(4000) for name in NODES]
         guide.log(*writes, guide.delivery("node2", "k3990", "b"))
-        wait_until(lambda: guide.text().endswith("differ now\n"), guide.text)
+        guide.ends_with("… node1 has not delivered k3990 = b", "… node3 has not delivered k3990 = b")
         (table,) = guide.text().split("\n\n  node1")[1:]
-        assert len(table.splitlines()) == 6 and "k3990 is b" in table.splitlines()[1], table
+        assert len(table.splitlines()) == 12 and "k3990 is b" in table, table
 
-        guide.deliver("k3990", None, "a")
-        guide.ends_with("✓ the replicas agree on this key now")
+        guide.deliver("k3990", "b", "", "b")
+        guide.ends_with(AGREE)
         guide.deliver("k0", "b")
-        guide.ends_with("k0 is b  k0: ?  k0: ?", "? the values marked ? are unknown")
+        guide.ends_with(
+            "k0 is b  k0: not tracked  k0: not tracked",
+            "… node2 has not delivered k0 = b",
+            "… node3 has not delivered k0 = b",
+        )
+
+
+def test_the_guide_reads_the_lines_that_follow_a_rotation_in_the_old_file():
+    with played() as guide:
+        (guide.folder.path / "log.jsonl").rename(guide.folder.path / "log.jsonl.1")
+        guide.deliver("x", "1")
+        guide.ends_with("… node3 has not delivered x = 1")
+        guide.log(*(guide.delivery(name, "x", "1") for name in NODES[1:]), name="log.jsonl.1")
+        guide.ends_with("x is 1  x is 1  x is 1", AGREE)
 
 
 def test_the_guide_is_silent_until_a_second_has_passed_without_a_write():
     with played() as guide:
-        guide.log(guide.delivery("node1", "x", "early") | UNDER_LOAD)
-        time.sleep(0.5)  # part of the scenario: the guide reads that line
-        guide.deliver("x", "1", "1", "1")
-        guide.ends_with("✓ the replicas agree on this key now")
-        assert "early" not in guide.text()
+        guide.log(guide.delivery("node1", "x", "1") | UNDER_LOAD)
+        guide.await_reaction()
+        guide.deliver("x", "", "1", "1")
+        guide.ends_with(AGREE)
+        assert "has not delivered" not in guide.text()
 
 
 def test_the_guide_is_silent_until_the_demo_has_ended():
     with played() as guide:
         guide.start("demo")
-        guide.deliver("x", "early")
-        time.sleep(0.5)  # part of the scenario: the guide reads that line
-        guide.deliver("x", "1", "1", "1")
+        guide.deliver("x", "1")
+        guide.await_reaction()
+        guide.deliver("x", "", "1", "1")
         guide.stop("demo")
-        guide.ends_with("✓ the replicas agree on this key now")
-        assert "early" not in guide.text()
+        guide.ends_with(AGREE)
+        assert "has not delivered" not in guide.text()
 
 
-def test_keys_and_values_stay_text_and_are_compared_in_full():
-    with played() as guide:
-        guide.deliver("é" * 100, *("%s\x1b[2J\n" + "ã" * 500 + end for end in "aab"))
-        guide.ends_with("✗ the replicas differ now")
-        row = guide.text().splitlines()[-2]
-        assert row.count('ééééééé… is "%s\\u') == 3 and len(PREFIX + row) <= 80, row
+def test_keys_and_values_stay_text_and_their_cells_differ_where_they_do():
+    for length in 50, 5000:  # the guide keeps only a digest of the second
+        one, other = ("%s\x1b[2J\n" + "ã" * length + day + "ã" * 20 for day in ("monday", "friday"))
+        with played() as guide:
+            guide.deliver("é" * 100, [one, other], [one, other], [other, one])
+            guide.ends_with(DIFFER)
+            rows = guide.last_table().splitlines()
+            assert "\x1b" not in guide.text() and max(len(PREFIX + row) for row in rows) <= 80
+            for row in rows[1:4]:
+                first, second, third = re.split(" {2,}", row.strip())
+                assert first == second != third, rows
+
+
+def test_five_long_names_get_five_labels():
+    names = [f"student_10{number}" for number in range(1, 6)]
+    with played(("parte1", *names)) as guide:
+        guide.log(*(guide.delivery(name, "x", "1") for name in names))
+        guide.ends_with(AGREE)
+        assert guide.last_table().split()[:5] == [f"studen…10{number}" for number in range(1, 6)]
+
+
+# ---- the chat's posts ----
+
+
+def test_a_post_gets_a_row_for_each_server_before_and_after_a_failover():
+    with played(CHAT) as guide:
+        guide.post(7, [1, 2], value="bom dia")
+        guide.ends_with(
+            'server1  primary  deliver #7 ana: "bom dia"',
+            'server2  backup  deliver #7 ana: "bom dia"',
+            "server3  backup  has not delivered #7",
+        )
+        guide.stop("server1")
+        guide.elect("server2")
+        guide.ends_with("docker start chat_server1")
+        guide.post(9, [2, 3], command_type="message", key="bia", epoch=2)
+        private = "deliver #9 ana: (private message)"
+        others = f"server2  primary  {private}", f"server3  backup  {private}"
+        guide.ends_with("server1  (down)", *others)
+
+        guide.start("server1")
+        guide.post(8, [1], value="yesterday")
+        guide.post(9, [1], command_type="message", key="bia", epoch=2)
+        guide.ends_with(f"server1  backup  {private}", *others)
+        assert "bia" not in guide.text() and "yesterday" not in guide.text()
+
+
+def test_bots_and_the_posts_of_an_earlier_start_get_no_table():
+    with played(CHAT) as guide:
+        old = {"command_type": "publish", "sender_id": "ana", "value": "old", "seq": 1, "epoch": 1}
+        guide.log({"node": "server2", "event": "deliver", "message_uuid": "old"} | old)
+        guide.post(2, [1, 2, 3], sender_id="bot-5f1d7a70", value="noise")
+        guide.await_reaction()
+        guide.post(3, [1, 2, 3], sender_id="bot-anist", value="\x1b[2J" + "é" * 500)
+        wait_until(lambda: guide.text().count("deliver #3 bot-anist") == 3, guide.text)
+        assert guide.text().count("deliver") == 3 and "\x1b" not in guide.text()
+        assert max(len(PREFIX + row) for row in guide.last_table().splitlines()) <= 80
+
+
+def test_on_a_shared_volume_only_the_leader_has_a_post():
+    with played(("parte5-ha", *CHAT[1:])) as guide:
+        guide.post(7, [1], value="oi")
+        guide.ends_with(
+            'server1  leader  deliver #7 ana: "oi"',
+            *(f"server{number}  follower  no copy: it shares the leader's volume" for number in (2, 3)),
+        )
 
 
 # ---- waiting for the group ----

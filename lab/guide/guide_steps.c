@@ -1,50 +1,49 @@
-#include "lab/compose/guide_steps.h"
+#include "lab/guide/guide_steps.h"
 
 #include "common/base/words.h"
 #include "common/config.h"
+#include "common/log/group_folder.h"
+#include "common/system/file.h"
 #include "lab/compose/race_ending.h"
-#include "lab/report/report_page.h"
 
 /* Two ports of paxos/docker-compose.yml, without their PORT_PREFIX. Proposer N has the port 8000 + N. */
 #define PAXOS_PAGE_PORT      8501
 #define PAXOS_PROPOSERS_PORT 8000
 
-/* The shell fills in a new timestamp each time, because a proposer treats a repeated one as a retry. */
+/* A proposer treats a command with a known clientId and timestamp as a retry. So the shell fills in both: the
+ * random number tells the writes of one second apart, because the `date` of macOS has no finer unit. */
 #define PAXOS_WRITE                                                                                          \
-    "'{\"clientId\":\"me\",\"timestamp\":'$(date "                                                           \
-    "+%s)',\"operation\":\"SET\",\"resource\":\"x\",\"data\":\"1\"}'"
+    "'{\"clientId\":\"me'$RANDOM'\",\"timestamp\":'$(date +%s)',"                                            \
+    "\"operation\":\"SET\",\"resource\":\"x\",\"data\":\"1\"}'"
 
 /* ---- sentences and commands ---- */
 
-void guide_print_sentence(const char *sentence)
+void guide_print_sentence(const struct guide_steps *steps, const char *sentence)
 {
-    const struct page page = {.out = stdout, .width = GUIDE_COLUMNS};
-
-    page_print_sentence(&page, STYLE_PLAIN, sentence);
-    fflush(stdout);
+    page_print_sentence(&steps->page, STYLE_PLAIN, sentence);
 }
 
-static void print_command(const char *command)
+static void print_command(const struct guide_steps *steps, const char *command)
 {
-    printf("  %s\n", command);
-    fflush(stdout);
+    fprintf(steps->page.out, "  %s\n", command);
 }
 
-void guide_suggest(const char *purpose, const char *command)
+void guide_suggest(const struct guide_steps *steps, const char *purpose, const char *command)
 {
-    guide_print_sentence(purpose);
-    print_command(command);
+    guide_print_sentence(steps, purpose);
+    print_command(steps, command);
 }
 
 /* Prints the command that opens a prompt at that replica. The chat's client needs no replica's name. */
 static void print_prompt(const struct guide_steps *steps, size_t replica)
 {
     if (steps->prompt != NULL) {
-        print_command(steps->prompt);
+        print_command(steps, steps->prompt);
     } else if (replica < steps->replicas.count) {
-        print_command(STRING_OF("%s run --rm prompt %s", steps->compose, steps->replicas.items[replica]));
+        print_command(steps,
+                      STRING_OF("%s run --rm prompt %s", steps->compose, steps->replicas.items[replica]));
     } else {
-        print_command(STRING_OF("%s run --rm prompt", steps->compose));
+        print_command(steps, STRING_OF("%s run --rm prompt", steps->compose));
     }
 }
 
@@ -68,7 +67,7 @@ static void print_restart(const struct guide_steps *steps, const char *setting)
         }
     }
     buffer_add_format(&line, "%s %s up", setting, steps->compose);
-    print_command(buffer_string(&line));
+    print_command(steps, buffer_string(&line));
     buffer_free(&line);
 }
 
@@ -78,10 +77,11 @@ static void print_restart(const struct guide_steps *steps, const char *setting)
 static void print_race_by_hand(const struct guide_steps *steps)
 {
     if (!is_set("LAG_MS")) {
-        guide_print_sentence(_("To race by hand, press Ctrl-C, and slow the network down:"));
+        guide_print_sentence(steps, _("To race by hand, press Ctrl-C, and slow the network down:"));
         print_restart(steps, "LAG_MS=3000");
     }
-    guide_print_sentence(_("Open two prompts. Type SET x 1 in the first and, at once, SET x 2 in the second. "
+    guide_print_sentence(steps,
+                         _("Open two prompts. Type SET x 1 in the first and, at once, SET x 2 in the second. "
                            "Then watch this terminal:"));
     print_prompt(steps, 0);
     print_prompt(steps, 1);
@@ -89,20 +89,20 @@ static void print_race_by_hand(const struct guide_steps *steps)
 
 static void print_write_at_follower(const struct guide_steps *steps)
 {
-    guide_print_sentence(_("Type SET x 1 at the leader, and watch this terminal:"));
+    guide_print_sentence(steps, _("Type SET x 1 at the leader, and watch this terminal:"));
     print_prompt(steps, 0);
-    guide_print_sentence(_("Type GET x and SET x 2 at a follower. It refuses the write:"));
+    guide_print_sentence(steps, _("Type GET x and SET x 2 at a follower. It refuses the write:"));
     print_prompt(steps, 1);
 }
 
 /* The write goes to a follower, which redirects it. So the same line works after the leader has stopped. */
-static void print_write_by_curl(const char *leader)
+static void print_write_by_curl(const struct guide_steps *steps, const char *leader)
 {
     const char *prefix = config_text("PORT_PREFIX", "");
     int follower = text_is(text_of(leader), "proposer-1") ? 2 : 1;
 
-    printf(_("Watch the cluster at http://localhost:%s%d\n"), prefix, PAXOS_PAGE_PORT);
-    guide_suggest(_("Write x = 1, before and after the leader stops:"),
+    fprintf(steps->page.out, _("Watch the cluster at http://localhost:%s%d\n"), prefix, PAXOS_PAGE_PORT);
+    guide_suggest(steps, _("Write x = 1, before and after the leader stops:"),
                   STRING_OF("curl -L localhost:%s%d/propose -d %s", prefix, PAXOS_PROPOSERS_PORT + follower,
                             PAXOS_WRITE));
 }
@@ -113,17 +113,18 @@ static void print_post(const struct guide_steps *steps)
     static const char *const session[] = {"register ana", "login ana", "create sala", "pub sala bom dia"};
     bool has_passwords = text_is_caseless(text_of(config_text("ACCOUNTS", "none")), "passwords");
 
-    guide_print_sentence(_("Open a client. Post before and after the stop:"));
+    guide_print_sentence(steps, _("Open a client. Post before and after the stop:"));
     print_prompt(steps, 0);
     for (size_t i = has_passwords ? 0 : 1; i < COUNT_OF(session); i++) {
-        printf("    %s\n", session[i]);
+        fprintf(steps->page.out, "    %s\n", session[i]);
     }
 }
 
 /* `verb` is "stop" or "start". The chat's Compose files put "chat_" before the name of each container. */
 static void print_docker(const struct guide_steps *steps, const char *verb, const char *member)
 {
-    print_command(STRING_OF("docker %s %s%s", verb, part_is_chat(steps->group->plan) ? "chat_" : "", member));
+    print_command(steps,
+                  STRING_OF("docker %s %s%s", verb, part_is_chat(steps->group->plan) ? "chat_" : "", member));
 }
 
 void guide_steps_print_leader(const struct guide_steps *steps, const char *leader)
@@ -135,10 +136,10 @@ void guide_steps_print_leader(const struct guide_steps *steps, const char *leade
         STRING_OF(is_primary ? _("%s is the primary now.") : _("%s is the leader now."), leader);
 
     if (dead != NULL) {
-        guide_print_sentence(STRING_OF(_("%s To start %s again:"), news, dead));
+        guide_print_sentence(steps, STRING_OF(_("%s To start %s again:"), news, dead));
         print_docker(steps, "start", dead);
     } else {
-        guide_print_sentence(STRING_OF(_("%s Stop it, and later start it:"), news));
+        guide_print_sentence(steps, STRING_OF(_("%s Stop it, and later start it:"), news));
         print_docker(steps, "stop", leader);
         print_docker(steps, "start", leader);
     }
@@ -148,9 +149,9 @@ void guide_steps_print_leader(const struct guide_steps *steps, const char *leade
 
 static void print_demo(const struct guide_steps *steps)
 {
-    guide_suggest(_("Let the lab send racing writes, and then judge the logs:"),
+    guide_suggest(steps, _("Let the lab send racing writes, and then judge the logs:"),
                   STRING_OF("%s run --rm demo", steps->compose));
-    print_command(STRING_OF("%s run --rm compare", steps->compose));
+    print_command(steps, STRING_OF("%s run --rm compare", steps->compose));
 }
 
 static void print_experiments(const struct guide_steps *steps, const char *leader)
@@ -159,7 +160,7 @@ static void print_experiments(const struct guide_steps *steps, const char *leade
 
     if (plan->leader_alias == NULL) {
         print_demo(steps);
-        putchar('\n');
+        fputc('\n', steps->page.out);
         if (plan->first_takes_sets) {
             print_write_at_follower(steps);
         } else {
@@ -168,14 +169,14 @@ static void print_experiments(const struct guide_steps *steps, const char *leade
         return;
     }
     if (part_is_paxos(plan)) {
-        print_write_by_curl(leader);
+        print_write_by_curl(steps, leader);
     } else {
         print_post(steps);
     }
     if (leader != NULL) {
         guide_steps_print_leader(steps, leader);
     }
-    putchar('\n');
+    fputc('\n', steps->page.out);
     print_demo(steps); /* last, because Paxos's demo replaces the leader that was just named */
 }
 
@@ -183,19 +184,31 @@ void guide_steps_print(const struct guide_steps *steps, const char *leader)
 {
     const struct part_plan *plan = steps->group->plan;
 
-    puts("------------------------------------------------------------");
-    guide_print_sentence(STRING_OF(_("%s is ready. Ctrl-C stops it."), plan->name));
-    guide_print_sentence(_("Type these commands in other terminals, in this folder."));
-    putchar('\n');
+    fputs("------------------------------------------------------------\n", steps->page.out);
+    guide_print_sentence(steps, STRING_OF(_("%s is ready. Ctrl-C stops it."), plan->name));
+    guide_print_sentence(steps, _("Type these commands in other terminals, in this folder."));
+    fputc('\n', steps->page.out);
     print_experiments(steps, leader);
-    putchar('\n');
+    fputc('\n', steps->page.out);
     if (!plan->shares) { /* the short chat has no shared volume */
-        guide_suggest(_("This is the full program. To run short.c, with your edits:"),
+        guide_suggest(steps, _("This is the full program. To run short.c, with your edits:"),
                       RACE_SHORT_COMMAND(plan));
     }
     if (!is_set("LOG_FORMAT")) {
-        guide_print_sentence(_("For a projector, start with shorter lines:"));
+        guide_print_sentence(steps, _("For a projector, start with shorter lines:"));
         print_restart(steps, "LOG_FORMAT=short");
     }
-    guide_suggest(_("To see these steps again:"), STRING_OF("%s logs guide", steps->compose));
+    guide_suggest(steps, _("To see these steps again:"),
+                  STRING_OF("%s exec guide cat %s/" GROUP_STEPS, steps->compose, steps->group->folder));
+}
+
+void guide_steps_save(const struct guide_steps *steps, const char *leader)
+{
+    struct guide_steps saved = *steps;
+
+    saved.page.out = fopen(PATH_OF("%s/" GROUP_STEPS, steps->group->folder), "we");
+    if (saved.page.out != NULL) { /* otherwise, the command that reads the file reports its absence */
+        guide_steps_print(&saved, leader);
+        fclose(saved.page.out);
+    }
 }

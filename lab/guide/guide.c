@@ -1,11 +1,12 @@
-#include "lab/compose/guide.h"
+#include "lab/guide/guide.h"
 
 #include "common/base/words.h"
 #include "common/log/group_folder.h"
 #include "common/system/clock.h"
-#include "lab/compose/guide_steps.h"
 #include "lab/compose/manifest.h"
-#include "lab/compose/replica_values.h"
+#include "lab/guide/guide_steps.h"
+#include "lab/guide/post_table.h"
+#include "lab/guide/replica_table.h"
 #include "lab/run/run_host.h"
 
 #include <getopt.h>
@@ -28,23 +29,26 @@ struct guide {
     struct group_log log;
     bool is_behind; /* the log has lines that the guide has not read yet */
     struct readiness readiness;
-    struct replica_values values;
-    const char *leader;   /* the one that the guide has named last */
-    struct buffer exited; /* the names of the members that have exited before the group was ready */
+    struct replica_values values; /* parts 1 to 4, and Paxos */
+    struct post_table post;       /* the chat */
+    const char *leader;           /* the one that the guide has named last */
+    struct buffer exited;         /* the names of the members that have exited before the group was ready */
     struct run_host host;
 };
 
 /* ---- following the group ---- */
 
-/* Runs the loop for a moment, and reads the new lines. Returns false after a signal. */
+/* Flushes the output, runs the loop for a moment, and reads the new lines. Returns false after a signal. */
 static bool turn(struct guide *guide)
 {
+    fflush(stdout);
     bool goes_on = run_host_turn(&guide->host, guide->is_behind ? 0 : TURN_MS);
     size_t lines = 0;
 
     for (; lines < TURN_LINES && group_log_next(&guide->log); lines++) {
         readiness_add(&guide->readiness, &guide->log);
         replica_values_add(&guide->values, &guide->log.record);
+        post_table_add(&guide->post, &guide->log.record);
     }
     guide->is_behind = lines == TURN_LINES;
     return goes_on;
@@ -105,8 +109,8 @@ static void print_exited_members(struct guide *guide)
         }
     }
     if (names.length > 0 && !text_equal(buffer_text(&names), buffer_text(&guide->exited))) {
-        guide_print_sentence(STRING_OF(_("Exited: %s."), buffer_string(&names)));
-        guide_suggest(_("Fix the cause, press Ctrl-C, and start again:"),
+        guide_print_sentence(&guide->steps, STRING_OF(_("Exited: %s."), buffer_string(&names)));
+        guide_suggest(&guide->steps, _("Fix the cause, press Ctrl-C, and start again:"),
                       STRING_OF("%s up", guide->steps.compose));
     }
     buffer_free(&guide->exited);
@@ -122,13 +126,14 @@ static void print_unready_members(const struct guide *guide)
     readiness_list(&guide->readiness, MEMBER_IS_DOWN, &down);
     readiness_list(&guide->readiness, MEMBER_IS_STARTING, &starting);
     if (starting.length > 0) {
-        guide_print_sentence(STRING_OF(_("Still waiting for %s."), buffer_string(&starting)));
+        guide_print_sentence(&guide->steps, STRING_OF(_("Still waiting for %s."), buffer_string(&starting)));
     }
     if (down.length > 0) {
-        guide_print_sentence(STRING_OF(_("Not running: %s."), buffer_string(&down)));
-        guide_suggest(_("See which containers have exited:"), STRING_OF("%s ps -a", guide->steps.compose));
+        guide_print_sentence(&guide->steps, STRING_OF(_("Not running: %s."), buffer_string(&down)));
+        guide_suggest(&guide->steps, _("See which containers have exited:"),
+                      STRING_OF("%s ps -a", guide->steps.compose));
     } else if (starting.length == 0) {
-        guide_print_sentence(_("Still waiting for the election of a leader."));
+        guide_print_sentence(&guide->steps, _("Still waiting for the election of a leader."));
     }
     buffer_free(&down);
     buffer_free(&starting);
@@ -153,6 +158,7 @@ static bool await_group(struct guide *guide)
         if (guide->host.time_ms > report_ms) {
             if (awaits_broker) {
                 guide_print_sentence(
+                    &guide->steps,
                     _("Still waiting for RabbitMQ. On a busy machine, that can take minutes. The "
                       "nodes start after it."));
             } else if (guide->exited.length == 0) {
@@ -166,11 +172,18 @@ static bool await_group(struct guide *guide)
 
 /* ---- while the group runs ---- */
 
-static void print_values(struct guide *guide)
+/* Prints nothing if no replica has changed since the last call. */
+static void print_table(struct guide *guide)
 {
-    const struct page page = {.out = stdout, .width = GUIDE_COLUMNS};
-
-    replica_values_print(&guide->values, guide->folder, &page);
+    if (guide->values.has_news) {
+        bool is_running[REPLICAS_MAX];
+        for (size_t r = 0; r < guide->values.replica_count; r++) {
+            is_running[r] = group_folder_is_running(guide->folder, guide->values.replicas[r].name);
+        }
+        replica_table_print(&guide->values, is_running, &guide->steps.page);
+        replica_values_mark_shown(&guide->values);
+    }
+    post_table_print(&guide->post, guide->folder, &guide->steps.page);
 }
 
 static void print_new_leader(struct guide *guide)
@@ -180,6 +193,7 @@ static void print_new_leader(struct guide *guide)
     if (leader != NULL && leader != guide->leader) {
         putchar('\n');
         guide_steps_print_leader(&guide->steps, leader);
+        guide_steps_save(&guide->steps, leader);
         guide->leader = leader;
     }
 }
@@ -197,8 +211,9 @@ static void follow_group(struct guide *guide)
         if (is_quiet_since(guide, MAX(demo_us, guide->readiness.printed_us))) {
             print_new_leader(guide);
         }
-        if (is_quiet_since(guide, MAX(demo_us, guide->values.changed_us))) {
-            print_values(guide);
+        int64_t changed_us = MAX(guide->values.changed_us, guide->post.changed_us);
+        if (is_quiet_since(guide, MAX(demo_us, changed_us))) {
+            print_table(guide);
         }
     }
 }
@@ -207,11 +222,12 @@ static void run_guide(struct guide *guide)
 {
     run_host_open(&guide->host, guide->folder);
     if (guide->plan->has_broker) {
-        guide_print_sentence(_("Starting RabbitMQ, and then the nodes…"));
+        guide_print_sentence(&guide->steps, _("Starting RabbitMQ, and then the nodes…"));
     }
     if (await_group(guide)) {
-        print_values(guide); /* the writes that a restarted group has replayed */
+        print_table(guide); /* the writes that a restarted group has replayed */
         guide->leader = readiness_leader(&guide->readiness);
+        guide_steps_save(&guide->steps, guide->leader);
         guide_steps_print(&guide->steps, guide->leader);
         follow_group(guide);
     }
@@ -232,12 +248,17 @@ static bool is_replica(const struct part_plan *plan, const char *member)
     return text_skip(&name, member_settings[plan->applies].role);
 }
 
-/* The chat stores posts, and no keys. */
 static void find_replicas(struct guide *guide)
 {
-    for (size_t i = 0; !part_is_chat(guide->plan) && i < guide->members.count; i++) {
+    guide->post.shares_volume = guide->plan->shares;
+    for (size_t i = 0; i < guide->members.count; i++) {
         const char *member = guide->members.items[i];
-        if (is_replica(guide->plan, member)) {
+        if (!is_replica(guide->plan, member)) {
+            continue;
+        }
+        if (part_is_chat(guide->plan)) {
+            post_table_watch(&guide->post, member);
+        } else {
             arguments_add(&guide->steps.replicas, LIST_OF(member));
             replica_values_watch(&guide->values, member);
         }
@@ -284,11 +305,14 @@ static int open_guide(struct guide *guide, struct group_seat *seat, struct error
 
 int guide_command(int argc, char **argv)
 {
-    struct guide guide = {.steps = {.group = &guide.readiness, .compose = "docker compose"}};
+    static struct guide guide; /* too large for the stack */
     struct group_seat seat = {0};
     struct error error;
     int status = 0;
 
+    guide.steps = (struct guide_steps){.page = {.out = stdout, .width = GROUP_COLUMNS},
+                                       .group = &guide.readiness,
+                                       .compose = "docker compose"};
     if (read_arguments(&guide, argc, argv, &error) != 0 || open_guide(&guide, &seat, &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
         status = EXIT_NOT_STARTED;
@@ -298,6 +322,7 @@ int guide_command(int argc, char **argv)
     group_log_close(&guide.log);
     group_folder_leave(&seat);
     readiness_close(&guide.readiness);
+    replica_values_free(&guide.values);
     buffer_free(&guide.exited);
     arguments_free(&guide.steps.replicas);
     arguments_free(&guide.members);
