@@ -39,6 +39,7 @@ class Teacher:
         self.up = None
         self.prompts = []
         self.curl = None
+        self.curls = 0
 
     def open(self, line):
         """Only the first terminal has the ports' variables. The guide's commands must repeat them."""
@@ -54,6 +55,7 @@ class Teacher:
     def up_ends_with_table(self, line, sign, row):
         table = rf"^guide-1 +\|   {row}.*\n(guide-1 .*\n)*guide-1 +\|   {sign} .*\Z"
         self.check(f"after {line}, up ends with {sign}", self.sees(self.up, table), self.up)
+        comment(self.up.text())
 
     # ---- the group ----
 
@@ -76,9 +78,9 @@ class Teacher:
         for value, prompt in enumerate(self.prompts, 1):
             prompt.type(f"SET x {value}")
             self.sees(self.up, "delay_ms=3000")  # the write has left its node
-        row = r"x \w+ 2 +x \w+ 1 +x \w+ 2" if self.diverges else r"x \w+ 2 +x \w+ 2 +x \w+ 2"
+        row = r"\w+ x = 2 +\w+ x = 1 +\w+ x = 2" if self.diverges else r"(\w+ #\d+ x = 2 *){3}"
         self.up_ends_with_table(line, "✗" if self.diverges else "✓", row)
-        comment(self.up.text())
+        self.check("no ✗ for a replica that is behind", self.diverges or "✗" not in self.up.output(), self.up)
 
     def write_at_leader_and_follower(self, line):
         leader, follower = self.prompts
@@ -100,6 +102,9 @@ class Teacher:
             client.type(typed)
             if " -f " in line and typed.split()[0] in PASSWORDS:
                 self.type_passwords(client, typed)
+        row = rf'^guide-1 +\|   server\d .* ana: "{session[-1].split(" ", 2)[2]}"$'
+        self.check(f"{line}: up shows the post", self.sees(self.up, row), self.up)
+        comment(self.up.text())
         client.type("history sala")
         self.check(
             f"{line}: {session[-1]}", self.sees(client, f"ana: {session[-1].split(' ', 2)[2]}"), client
@@ -114,11 +119,10 @@ class Teacher:
             (self.write_at_leader_and_follower if self.part == "parte4" else self.race)(line)
 
     def write_by_curl(self, line):
-        tables = self.up.output().count("learner-1   learner-2")
+        self.curls += 1
         terminal = self.open(line)
         self.check(line, terminal.ends() == 0 and "error" not in terminal.output(), terminal)
-        eventually(lambda: self.up.output().count("learner-1   learner-2") > tables)
-        self.up_ends_with_table("curl", "✓", r"(x \w+ 1 *){2}")
+        self.up_ends_with_table("curl", "✓", rf"(\w+ #{self.curls} x = 1 *){{2}}")
         self.curl = line
 
     def stop_leader(self, line):
@@ -152,6 +156,8 @@ class Teacher:
             if " play " in line and terminal.shows(PROMPT):
                 terminal.type("EXIT")
             self.check(line, terminal.ends() == self.status_of(line), terminal)
+            if " exec guide " in line:
+                self.check(f"{line} shows the steps", "run --rm compare" in terminal.text(), terminal)
             if line.endswith("--rm demo") and self.part != "parte5":
                 self.up_ends_with_table(line, "✗" if self.diverges else "✓", "k[12] ")
 

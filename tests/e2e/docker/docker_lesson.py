@@ -233,6 +233,13 @@ def edit(rule):
     rule.write_text(rule.read_text() + f"/* edited by {PROJECT} */\n")
 
 
+def guide_stays_last(composition, up):
+    """Late lines come from members that are still starting. So each container must first be healthy."""
+    is_healthy = eventually(lambda: "starting" not in composition.compose("ps", "--format", "{{.Health}}")[1])
+    time.sleep(3)  # part of the scenario: a person reads the steps
+    return is_healthy and up.text().endswith(" /group/steps")
+
+
 def use_folder(composition):
     name = composition.folder.name.split("-")[0]
     container = composition.containers[0]
@@ -243,8 +250,7 @@ def use_folder(composition):
             commands.insert(1, "docker compose run --rm prompt")
         if not check(f"{name}: {line} ends with the guide's tools", len(commands) == 3, up.text()):
             return
-        time.sleep(3)
-        check(f"{name}: they stay at the end", up.text().endswith(" logs guide"), up.text())
+        check(f"{name}: they stay at the end", guide_stays_last(composition, up), up.text())
 
         noise = re.findall(
             r".*(?:rabbitmq +\| .*(?:##|info)|type HELP|type help|DEBUG).*", "\n".join(up.all())
@@ -269,12 +275,8 @@ def use_folder(composition):
     if name == "parte3":
         with Shell(composition.folder, "docker compose up") as up:
             up.guides_commands()
-            time.sleep(3)
-            check(
-                f"{name}: on the old data, the guide also comes last",
-                up.text().endswith(" logs guide"),
-                up.text(),
-            )
+            is_last = guide_stays_last(composition, up)
+            check(f"{name}: on the old data, the guide also comes last", is_last, up.text())
             stops(up, name, container)
 
     composition.compose("up", "--detach", "--wait")

@@ -40,6 +40,19 @@ def expect_one_screen(rows, logs, language):
     assert len(re.findall(r"^  ✗ [\w -]+: ", text, re.M)) == ("✗" in piped), text
 
 
+def test_long_values_that_begin_alike_look_different_in_the_table_and_the_explanation():
+    for length in 30, 1000:
+        monday, friday = (f'value="{"é" * length}-{day}-{"z" * 30}"' for day in ("monday", "friday"))
+        first, second = f"a1 {monday}", f"b1 {friday}"
+        script = f"a start; b start; a send {first}; b send {second}; a deliver {first}; a deliver {second}; "
+        text = log(script + f"b deliver {second}; b deliver {first}; a stop; b stop")
+        screen = lab("compare", "--all", "-", input=text.encode())[1]
+        row = screen.split("Keys that end differently\n")[1].splitlines()[1]
+        _, at_a, at_b = row.split()
+        assert "fri" in at_a and "mon" in at_b, screen
+        assert re.search("friday.* at a and as .*monday", judge(text=text)["convergence"]["story"])
+
+
 def test_a_race_fits_on_one_screen_unless_all_is_asked_for():
     with scratch_folder() as folder:
         for language, heading in zip(LANGUAGES, ("  What each replica did", "  O que cada réplica fez")):

@@ -349,7 +349,42 @@ static void only_a_terminal_shows_the_steps_of_a_write_by_default(void **state)
     unit_log_close(&unit);
 }
 
-UNIT_MAIN(cmocka_unit_test(the_short_form_has_one_name_for_a_command_a_ballot_and_a_term),
+/* Returns the short line of a delivery, as a member of the group in `folder` shows it without a terminal. */
+static const char *members_delivery(struct unit_log *unit, const char *folder)
+{
+    unit_log_open(unit, (struct log_options){"follower1", LOG_INFO, .screen_short = true, .group = folder});
+    assert_true(log_begin(&unit->log, LOG_INFO, "deliver"));
+    log_string(&unit->log, "sender_id", "leader");
+    log_string(&unit->log, "command_type", "SET");
+    log_string(&unit->log, "key", "x");
+    log_string(&unit->log, "value", "1");
+    log_int(&unit->log, "seq", 1);
+    log_int(&unit->log, "epoch", 1);
+    log_int(&unit->log, "ordem_local", 1);
+    log_end(&unit->log);
+    return unit_log_flushed(unit) + strlen("09:30:00.123 ");
+}
+
+static void a_short_line_fits_behind_the_prefix_of_compose_but_a_pipe_keeps_its_keys(void **state)
+{
+    char folder[] = P_tmpdir "/ordem-XXXXXX";
+    struct unit_log unit;
+
+    (void)state;
+    assert_non_null(mkdtemp(folder));
+    assert_string_equal(members_delivery(&unit, folder),
+                        "deliver SET x = \"1\" seq=1 epoch=1 ordem_local=1\n");
+    unit_log_close(&unit);
+    assert_string_equal(members_delivery(&unit, NULL),
+                        "follower1 deliver SET x = \"1\" sender_id=leader seq=1 epoch=1 ordem_local=1\n");
+    unit_log_close(&unit);
+    unlink(STRING_OF("%s/" GROUP_LOG, folder));
+    unlink(STRING_OF("%s/follower1.lock", folder));
+    rmdir(folder);
+}
+
+UNIT_MAIN(cmocka_unit_test(a_short_line_fits_behind_the_prefix_of_compose_but_a_pipe_keeps_its_keys),
+          cmocka_unit_test(the_short_form_has_one_name_for_a_command_a_ballot_and_a_term),
           cmocka_unit_test(a_pipe_gets_every_key_under_its_logged_name),
           cmocka_unit_test(a_terminal_shortens_the_value_and_keeps_the_place_in_the_order),
           cmocka_unit_test(a_digest_tells_uuids_apart_that_begin_or_end_alike),
