@@ -64,6 +64,28 @@ int command_parse(struct text line, struct command *command, struct error *error
                      verb.bytes);
 }
 
+static bool begins_with_quote(struct text text)
+{
+    return text_skip(&text, "\"") || text_skip(&text, "'") || text_skip(&text, "“");
+}
+
+const char *command_advice(const struct command *command)
+{
+    struct text key = command->key;
+    struct text value = command->value;
+
+    if (begins_with_quote(key)) {
+        return _("hint: the quote is part of the key. A key is one word, as in SET my_key 1");
+    }
+    if (begins_with_quote(value)) {
+        return _("hint: the quotes are part of the value. Spaces need none: SET x hello world");
+    }
+    if (value.length > 0 && (value.bytes[0] == '=' || key.bytes[key.length - 1] == '=')) {
+        return _("hint: the = is stored, too. SET needs none: SET x 1");
+    }
+    return NULL;
+}
+
 const char *command_help(void)
 {
     return _("SET <key> <value>   write a value: the rest of the line, as text\n"

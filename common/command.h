@@ -24,6 +24,10 @@ struct command {
 /* Parses one line. Errors: ERROR_COMMAND, ERROR_NOT_UTF8 and those of message_check_key. */
 int command_parse(struct text line, struct command *command, struct error *error);
 
+/* Returns one line of advice, in the user's language, if a valid command probably stores another text than
+ * its user means, as SET x = 1 does. Otherwise returns NULL. */
+const char *command_advice(const struct command *command);
+
 /* The answer to HELP, in the user's language. */
 const char *command_help(void);
 

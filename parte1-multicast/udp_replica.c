@@ -259,6 +259,7 @@ static void on_line(struct prompt *prompt, struct text line)
     case VERB_NOTHING:
         break;
     case VERB_STORE:
+        prompt_advise(prompt, command_advice(&command));
         if (command.type == COMMAND_GET) {
             show_value(replica, command.key);
         }

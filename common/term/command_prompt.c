@@ -67,6 +67,7 @@ static void run_line(struct command_prompt *commands, struct text line)
     case VERB_NOTHING:
         break;
     case VERB_STORE:
+        prompt_advise(&commands->prompt, command_advice(&command));
         commands->busy = true;
         uv_timer_start(&commands->slow, on_slow, SLOW_MS, 0);
         commands->on_command(commands, &command);

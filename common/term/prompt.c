@@ -43,7 +43,9 @@ static struct {
 static void on_fifo_line(struct line_fifo *source, struct text line)
 {
     (void)source;
+    fifo.owner->has_fifo_line = true;
     prompt_pass_line(fifo.owner, line);
+    fifo.owner->has_fifo_line = false;
 }
 
 static int open_fifo(struct prompt *prompt, uv_loop_t *loop, const char *path, struct error *error)

@@ -33,6 +33,7 @@ struct prompt {
     /* Private. */
 
     bool closed;
+    bool has_fifo_line; /* the line in on_line comes from PROMPT_FIFO */
     struct log *log;
 };
 
@@ -43,6 +44,15 @@ int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const c
 
 /* Prints to standard output, above the line being typed. */
 void prompt_answer(struct prompt *prompt, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Prints a line of advice on the current line, if a person has typed that at this terminal. A script gets
+ * none. `advice` may be NULL. */
+static inline void prompt_advise(struct prompt *prompt, const char *advice)
+{
+    if (advice != NULL && prompt->source == PROMPT_TERMINAL && !prompt->has_fifo_line) {
+        prompt_answer(prompt, "%s\n", advice);
+    }
+}
 
 /* Removes the line being typed from the screen, so that the caller can print by itself; or shows it again. */
 void prompt_step_aside(struct prompt *prompt, bool aside);

@@ -66,6 +66,7 @@ static int run_line(struct node_prompt *session, struct text line, struct error 
     if (group_check_member(session->folder, session->node, error) != 0) {
         return error->code;
     }
+    prompt_advise(&session->prompt, command_advice(&command));
     session->typed_ms = session->host.time_ms;
     return line_fifo_send(fifo_of(session, fifo), line, error);
 }
