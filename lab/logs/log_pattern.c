@@ -1,8 +1,11 @@
 #include "lab/logs/log_pattern.h"
 
+#include "common/base/random.h"
 #include "common/base/typed.h"
 #include "common/base/words.h"
 #include "common/memory.h"
+#include "lab/base/wrap.h"
+#include "lab/logs/log_time.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -18,6 +21,26 @@
 #define OPTIONS         (PCRE2_UTF | PCRE2_UCP | PCRE2_DUPNAMES)
 #define QUOTED_MAX      40 /* bytes of a line or a pattern in a message */
 
+#define KNOWN_GROUPS "time node role order event leader command key value uuid sender seq"
+#define OTHER_EVENTS "leader elect hold discard submit invoke complete recover kill restart"
+#define UNKNOWN_MAX  8 /* groups that are followed, and events that are named */
+
+struct unknown_group {
+    const char *name; /* its pattern owns it */
+    uint64_t hash;    /* of its text in the last line */
+    bool varies;
+};
+
+/* What the patterns capture, and the lab cannot use. */
+struct unused {
+    struct unknown_group groups[UNKNOWN_MAX];
+    size_t group_count;
+    struct buffer events; /* each after a space */
+    size_t event_count;
+    bool has_bad_order;
+    bool has_line;
+};
+
 struct log_patterns {
     pcre2_code *items[PATTERNS_MAX];
     char *texts[PATTERNS_MAX];
@@ -26,6 +49,7 @@ struct log_patterns {
     pcre2_jit_stack *stack;
     pcre2_match_data *match;
     pcre2_match_context *limits;
+    struct unused *unused; /* owned */
 };
 
 /* Each of these groups sets the event of its name. */
@@ -34,14 +58,52 @@ static const char *const event_groups[] = {"start", "ready",   "send",  "receive
 
 /* ---- compiling ---- */
 
-static bool has_event_group(const pcre2_code *code)
+static bool has_group(const pcre2_code *code, const char *name)
+{
+    return pcre2_substring_number_from_name(code, (PCRE2_SPTR)name) != PCRE2_ERROR_NOSUBSTRING;
+}
+
+static bool is_event_group(struct text name)
 {
     for (size_t i = 0; i < COUNT_OF(event_groups); i++) {
-        if (pcre2_substring_number_from_name(code, (PCRE2_SPTR)event_groups[i]) != PCRE2_ERROR_NOSUBSTRING) {
+        if (text_is(name, event_groups[i])) {
             return true;
         }
     }
     return false;
+}
+
+static void add_unknown_group(struct unused *unused, const char *name)
+{
+    for (size_t i = 0; i < unused->group_count; i++) {
+        if (strcmp(unused->groups[i].name, name) == 0) {
+            return;
+        }
+    }
+    if (unused->group_count < UNKNOWN_MAX) {
+        unused->groups[unused->group_count++].name = name;
+    }
+}
+
+/* Notes the unknown groups of the last pattern, and whether a group sets its event. */
+static void read_group_names(struct log_patterns *patterns)
+{
+    size_t last = patterns->count - 1;
+    const char *table;
+    uint32_t count;
+    uint32_t entry_size;
+
+    pcre2_pattern_info(patterns->items[last], PCRE2_INFO_NAMETABLE, &table);
+    pcre2_pattern_info(patterns->items[last], PCRE2_INFO_NAMECOUNT, &count);
+    pcre2_pattern_info(patterns->items[last], PCRE2_INFO_NAMEENTRYSIZE, &entry_size);
+    for (size_t i = 0; i < count; i++) {
+        const char *name = table + i * entry_size + 2; /* an entry starts with the number of its group */
+        if (is_event_group(text_of(name))) {
+            patterns->names_event[last] = true;
+        } else if (!text_is_one_of(text_of(name), KNOWN_GROUPS)) {
+            add_unknown_group(patterns->unused, name);
+        }
+    }
 }
 
 static int add_pattern(struct log_patterns *patterns, const char *text, size_t length, struct error *error)
@@ -60,9 +122,9 @@ static int add_pattern(struct log_patterns *patterns, const char *text, size_t l
                          why);
     }
     pcre2_jit_compile(compiled, PCRE2_JIT_COMPLETE); /* on failure PCRE2 interprets the pattern */
-    patterns->names_event[patterns->count] = has_event_group(compiled);
     patterns->texts[patterns->count] = memory_copy_text(text, length);
     patterns->items[patterns->count++] = compiled;
+    read_group_names(patterns);
     return 0;
 }
 
@@ -95,6 +157,7 @@ static struct log_patterns *new_patterns(void)
 {
     struct log_patterns *patterns = memory_new_zeroed(1, sizeof *patterns);
 
+    patterns->unused = memory_new_zeroed(1, sizeof *patterns->unused);
     patterns->match = pcre2_match_data_create(64, NULL);
     patterns->limits = pcre2_match_context_create(NULL);
     pcre2_set_match_limit(patterns->limits, KNOWN_STEPS_MAX);
@@ -132,6 +195,8 @@ void log_patterns_free(struct log_patterns *patterns)
     pcre2_jit_stack_free(patterns->stack);
     pcre2_match_data_free(patterns->match);
     pcre2_match_context_free(patterns->limits);
+    buffer_free(&patterns->unused->events);
+    free(patterns->unused);
     free(patterns);
 }
 
@@ -358,6 +423,31 @@ static enum log_line_kind fill(struct log_line_reader *reader, const struct line
     return LOG_LINE_RECORD;
 }
 
+static void note_unused(struct unused *unused, const struct line_match *match,
+                        const struct log_record *record)
+{
+    for (struct unknown_group *group = unused->groups; group < unused->groups + unused->group_count;
+         group++) {
+        uint64_t hash = random_hash(group_text(match, group->name));
+        group->varies |= unused->has_line && hash != group->hash;
+        group->hash = hash;
+    }
+    unused->has_line = true;
+    unused->has_bad_order |=
+        record->ordem_local == LOG_RECORD_NO_NUMBER && group_text(match, "order").length > 0;
+
+    struct text event = record->event;
+    bool is_known = is_event_group(event) || text_is_one_of(event, OTHER_EVENTS);
+    if (!is_known && unused->event_count < UNKNOWN_MAX) {
+        char *quoted = STRING_OF(" \"%.*s\"", text_precision(event, QUOTED_MAX), event.bytes);
+        text_make_printable(quoted);
+        if (strstr(buffer_string(&unused->events), quoted) == NULL) {
+            buffer_add_string(&unused->events, quoted);
+            unused->event_count++;
+        }
+    }
+}
+
 enum log_line_kind log_patterns_match(const struct log_patterns *patterns, struct log_line_reader *reader,
                                       struct text line, struct log_record *record)
 {
@@ -367,7 +457,11 @@ enum log_line_kind log_patterns_match(const struct log_patterns *patterns, struc
         if (count >= 0) {
             struct line_match match = {patterns->items[i], patterns->match, line.bytes,
                                        patterns->names_event[i]};
-            return fill(reader, &match, line, record);
+            enum log_line_kind kind = fill(reader, &match, line, record);
+            if (patterns == reader->patterns) {
+                note_unused(patterns->unused, &match, record);
+            }
+            return kind;
         }
         if (count != PCRE2_ERROR_NOMATCH) {
             bool blames_pattern = patterns == reader->patterns && text_is_utf8(line);
@@ -376,6 +470,96 @@ enum log_line_kind log_patterns_match(const struct log_patterns *patterns, struc
         }
     }
     return LOG_LINE_FOREIGN;
+}
+
+/* ---- what the lab cannot use ---- */
+
+static void warn(const char *sentence)
+{
+    struct buffer lines = {0};
+
+    wrap_paragraph(&lines, "lab: ", sentence);
+    fputs(buffer_string(&lines), stderr);
+    buffer_free(&lines);
+}
+
+void log_patterns_warn(const struct log_patterns *patterns)
+{
+    struct unused *unused = patterns->unused;
+    struct buffer groups = {0};
+    struct buffer events = {0};
+
+    for (size_t i = 0; i < COUNT_OF(event_groups); i++) {
+        buffer_add_format(&events, " %s", event_groups[i]);
+    }
+    for (size_t i = 0; i < unused->group_count; i++) {
+        if (unused->groups[i].varies) {
+            buffer_add_format(&groups, " \"%s\"", unused->groups[i].name);
+        }
+    }
+    if (groups.length > 0) {
+        warn(STRING_OF(_("--lines ignores these groups:%s. It can use: %s%s"), buffer_string(&groups),
+                       KNOWN_GROUPS, buffer_string(&events)));
+    }
+    if (unused->event_count > 0) {
+        warn(STRING_OF(_("--lines ignores these events:%s. To read one, put its word into a group, as in "
+                         "(?<deliver>applies). It can use:%s"),
+                       buffer_string(&unused->events), buffer_string(&events)));
+    }
+    if (unused->has_bad_order) {
+        warn(_("--lines ignores the group \"order\" where it is not a whole number"));
+    }
+    buffer_free(&groups);
+    buffer_free(&events);
+}
+
+bool log_patterns_may_ignore_node(const struct log_patterns *patterns)
+{
+    bool ignores_group = false;
+    bool has_node = false;
+
+    for (size_t i = 0; i < patterns->unused->group_count; i++) {
+        ignores_group |= patterns->unused->groups[i].varies;
+    }
+    for (size_t i = 0; i < patterns->count; i++) {
+        has_node |= has_group(patterns->items[i], "node");
+    }
+    return ignores_group && !has_node;
+}
+
+/* Returns the text of an unknown group, if that may be the event or the id that the line's pattern lacks. A
+ * time of day is neither, and a number is no event. */
+static struct text find_stand_in(const struct log_patterns *patterns, struct text line, const char *group)
+{
+    size_t i = 0;
+    int64_t time_us;
+
+    while (i < patterns->count && pcre2_match(patterns->items[i], (PCRE2_SPTR)line.bytes, line.length, 0, 0,
+                                              patterns->match, patterns->limits) < 0) {
+        i++;
+    }
+    if (i == patterns->count) {
+        return text_of("");
+    }
+    pcre2_code *code = patterns->items[i];
+    struct text text = group_text(&(struct line_match){code, patterns->match, line.bytes}, group);
+    enum log_time_kind kind = text.length > 0 ? log_time_read(text, &time_us) : LOG_TIME_UNKNOWN;
+    bool has_event = patterns->names_event[i] || has_group(code, "event");
+    bool has_id = has_group(code, "uuid") || (has_group(code, "sender") && has_group(code, "seq"));
+    bool may_be_event = !has_event && kind == LOG_TIME_UNKNOWN;
+    bool may_be_id = !has_id && kind != LOG_TIME_OF_CLOCK;
+    return may_be_event || may_be_id ? text : text_of("");
+}
+
+bool log_patterns_may_confuse(const struct log_patterns *patterns, struct text one, struct text other)
+{
+    for (size_t i = 0; i < patterns->unused->group_count; i++) {
+        const char *group = patterns->unused->groups[i].name;
+        if (!text_equal(find_stand_in(patterns, one, group), find_stand_in(patterns, other, group))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- explaining a failure ---- */

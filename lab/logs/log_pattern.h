@@ -28,6 +28,18 @@ int log_patterns_refuse(const struct log_line_reader *reader, const char *file, 
 /* Explains why no pattern matches any of `lines`: appends where the longest partial match ends. */
 void log_patterns_explain(const struct log_patterns *patterns, struct text lines, struct buffer *out);
 
+/* ---- what the patterns have captured, and the lab cannot use ---- */
+
+/* Names it on standard error, with what the lab can use. An unknown group that has the same text in each line
+ * only serves to match, and is not named. */
+void log_patterns_warn(const struct log_patterns *patterns);
+
+/* True if no pattern has the group `node`, and log_patterns_warn names a group. */
+bool log_patterns_may_ignore_node(const struct log_patterns *patterns);
+
+/* True if two lines differ in an unknown group that may stand for their missing event or id. */
+bool log_patterns_may_confuse(const struct log_patterns *patterns, struct text one, struct text other);
+
 void log_patterns_free(struct log_patterns *patterns);
 
 #endif

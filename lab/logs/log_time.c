@@ -7,8 +7,9 @@
 #include <ctype.h>
 #include <stdio.h>
 
-#define TIME_MAX     120  /* bytes */
-#define DEFAULT_YEAR 2000 /* syslog writes no year; this one has a 29 February */
+#define TIME_MAX      120  /* bytes */
+#define DEFAULT_YEAR  2000 /* syslog writes no year; this one has a 29 February */
+#define DATELESS_YEAR 1970
 
 /* The parts that the words have given so far. An absent number is 0. */
 struct time_parts {
@@ -138,7 +139,7 @@ static bool convert(struct time_parts parts, int64_t *wall_us)
         parts.hour = parts.hour % 12 + (parts.half == HOURS_PM ? 12 : 0);
     }
     if (parts.month == 0 && parts.day == 0) { /* only a time of day, as clock_parse_any reads it */
-        parts.year = 1970;
+        parts.year = DATELESS_YEAR;
         parts.month = parts.day = 1;
     }
     snprintf(text, sizeof text, "%04d-%d-%dT%d:%.*s%.*s", parts.year > 0 ? (int)parts.year : DEFAULT_YEAR,
@@ -177,4 +178,21 @@ enum log_time_kind log_time_read(struct text text, int64_t *wall_us)
         return LOG_TIME_OF_CLOCK;
     }
     return LOG_TIME_UNKNOWN;
+}
+
+void log_time_write(struct buffer *out, int64_t wall_us)
+{
+    char time[CLOCK_TEXT_LENGTH + 1]; /* 2026-12-26T10:00:01.000000Z */
+    struct text rest = {time, strlen("2026-12-26T10:00:01")};
+    int64_t year = 0;
+
+    clock_format(wall_us, time);
+    struct text date = text_take(&rest, 'T');
+    struct text month_and_day = date;
+    text_to_int(text_take(&month_and_day, '-'), 0, 9999, &year);
+    if (year > DATELESS_YEAR) { /* a time zone can move a time of day into the year before */
+        buffer_add_text(out, year == DEFAULT_YEAR ? month_and_day : date);
+        buffer_add_char(out, ' ');
+    }
+    buffer_add_text(out, rest);
 }

@@ -2,7 +2,7 @@
 #ifndef ORDEM_LOG_TIME_H
 #define ORDEM_LOG_TIME_H
 
-#include "common/base/text.h"
+#include "common/base/buffer.h"
 
 enum log_time_kind {
     LOG_TIME_UNKNOWN,
@@ -17,5 +17,8 @@ enum log_time_kind {
  *     Dec 26, 2026 10:00:01 AM        java.util.logging; also with Portuguese months
  *     2026-12-26T10:00:01-03:00[America/Sao_Paulo]    Java's ZonedDateTime; also Go's Time */
 enum log_time_kind log_time_read(struct text text, int64_t *wall_us);
+
+/* Appends such a time, to the second, without the date or the year that log_time_read has filled in. */
+void log_time_write(struct buffer *out, int64_t wall_us);
 
 #endif
