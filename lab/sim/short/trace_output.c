@@ -119,6 +119,16 @@ static void tell_frames(const char *name, char place[SHORT_STRING_MAX])
     buffer_free(&output);
 }
 
+static bool is_endless_loop(int number)
+{
+    return number == SIGPROF || number == SIGXFSZ;
+}
+
+static bool has_crashed(int status)
+{
+    return WIFSIGNALED(status) && !is_endless_loop(WTERMSIG(status)) && WTERMSIG(status) != SIGVTALRM;
+}
+
 void trace_tell_end(unsigned process, bool fails)
 {
     const char *name = name_of(process);
@@ -132,11 +142,15 @@ void trace_tell_end(unsigned process, bool fails)
         cluster_give_up(STRING_OF(_("the simulation cannot run this program%s, so there is no verdict. %.*s"),
                                   place, (int)sizeof mailbox->unsupported, mailbox->unsupported));
     }
+    if (fails && has_crashed(status) && place[0] == '\0') {
+        TELL("", "%s", _("To find the line: make short SANITIZE=address,undefined"));
+        TELL("", "%s", _("Then run the programs in build/sanitize-address-undefined/."));
+    }
     if (!fails) {
         TELL(name, _("%s exits with status %d"), name, WEXITSTATUS(status));
     } else if (WIFEXITED(status)) {
         recorder_violation(FAILURE_CRASH, _("%s exits with status %d"), name, WEXITSTATUS(status));
-    } else if (WTERMSIG(status) == SIGPROF || WTERMSIG(status) == SIGXFSZ) {
+    } else if (is_endless_loop(WTERMSIG(status))) {
         recorder_violation(FAILURE_CRASH, _("%s runs in an endless loop%s"), name, place);
     } else if (WTERMSIG(status) == SIGVTALRM) {
         recorder_violation(FAILURE_CRASH, _("%s waits in a call that never returns%s"), name, place);

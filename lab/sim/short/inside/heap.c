@@ -40,9 +40,7 @@ void __wrap_free(void *memory)
     unsigned char *end = (unsigned char *)memory + size - sizeof mark;
     if (memcmp(end, mark, sizeof mark) == 0) {
         inside_refuse(_("The program frees the same memory twice.\n"
-                        "To keep a command, a handler must copy it: cJSON_Duplicate.\n"
-                        "To find the line: make short SANITIZE=address,undefined\n"
-                        "Then run the programs in build/sanitize-address-undefined/."));
+                        "To keep a command, a handler must copy it: cJSON_Duplicate."));
     }
     memset(memory, POISON, size);
     memcpy(end, mark, sizeof mark);
