@@ -8,7 +8,7 @@ $(OUT)/librules-paxos.a $(paxos_sims): $(call cluster_objects,paxos)
 $(OUT)/librules-parte5.a $(chat_sims): $(call cluster_objects,chat)
 $(OUT)/librules-paxos.a: $(call objects,$(wildcard paxos/rules/*.c))
 $(OUT)/librules-parte5.a: $(call objects,$(wildcard parte5-chat/rules/*.c))
-$(cluster_libraries): $(call objects,lab/rule/builder/cluster_tasks.c \
+$(cluster_libraries): $(call objects,lab/base/screen.c lab/rule/builder/cluster_tasks.c \
 		$(wildcard lab/sim/cluster_search/search*.c lab/judge/linearizability*.c)) | $(core_library)
 	$(call say,AR,$@)
 	$(Q)rm -f $@ && ar rcs $@ $^

@@ -61,31 +61,39 @@ void cluster_print_held(struct try_counts counts)
     putchar('\n');
 }
 
-void cluster_print_command(const struct cluster_search *search, const char *label, const char *options)
+void cluster_print_command(FILE *out, const struct cluster_search *search, const char *label,
+                           const char *options)
 {
-    printf("  %s%s try %s %s", label, config_text(TRY_LAB_VARIABLE, "lab"), search->task->name, options);
+    fprintf(out, "  %s%s try %s %s", label, config_text(TRY_LAB_VARIABLE, "lab"), search->task->name,
+            options);
     if (search->rule[0] != '\0') {
-        try_print_argument(stdout, "--rule", search->rule);
+        try_print_argument(out, "--rule", search->rule);
     }
-    putchar('\n');
+    fputc('\n', out);
 }
 
-void cluster_print_smallest(const struct cluster_search *search, unsigned property, const char *title,
-                            const char *legend, const char *again)
+void cluster_print_smallest(struct screen *screen, const struct cluster_search *search, unsigned property,
+                            const char *title, const char *legend, const char *again)
 {
     const struct property_result *result = &search->sum.of[property];
     const char *name = search->task->properties[property].name;
     struct buffer finding = {0};
+    FILE *out = screen->out;
 
     wrap_paragraph(&finding, "  ✗ ", STRING_OF("%s.", result->finding));
-    printf(_("\n  The smallest run found that breaks \"%s\":\n"), title);
-    printf("%s%s\n", result->trace, buffer_string(&finding));
+    fprintf(out, _("\n  The smallest run found that breaks \"%s\":\n"), title);
+    screen->steps.start = screen_offset(screen);
+    fputs(result->trace, out);
+    screen->steps.end = screen_offset(screen);
+    fprintf(out, "%s\n", buffer_string(&finding));
     buffer_free(&finding);
     if (legend != NULL) {
-        printf("  %s\n", legend);
+        screen->details.start = screen_offset(screen);
+        fprintf(out, "  %s\n", legend);
+        screen->details.end = screen_offset(screen);
     }
-    cluster_print_command(search, _("All steps: "), again);
-    printf(_("  Picture:   %s\n"), cluster_saved_path(search, name, ".html"));
+    cluster_print_command(out, search, _("All steps: "), again);
+    fprintf(out, _("  Picture:   %s\n"), cluster_saved_path(search, name, ".html"));
 }
 
 void cluster_add_smallest(const struct cluster_search *search, unsigned property, cJSON *item)
@@ -109,7 +117,8 @@ static void print_violation(const struct cluster_search *search, unsigned proper
     const char *lab = config_text(TRY_LAB_VARIABLE, "lab");
     const char *legend = search->engine->legend != NULL ? _(search->engine->legend) : NULL;
 
-    cluster_print_smallest(search, property, _(about->title), legend, STRING_OF("--again %s", about->name));
+    cluster_print_smallest(&(struct screen){.out = stdout}, search, property, _(about->title), legend,
+                           STRING_OF("--again %s", about->name));
     if (cluster_scene_obstacle(search, property) == NULL) {
         struct buffer scene = {0};
         argument_quote(cluster_saved_path(search, about->name, ".scene"), &scene);
