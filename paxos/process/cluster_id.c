@@ -72,6 +72,11 @@ static void use_id(struct paxos_process *process, uint64_t id)
     snprintf(process->peers.header, sizeof process->peers.header, HEADER ": %" PRIu64, id);
 }
 
+bool cluster_id_is_sent(struct text headers)
+{
+    return http_header_get(headers, HEADER).bytes != NULL;
+}
+
 bool cluster_id_differs(const struct cluster_id *cluster, struct text headers)
 {
     struct text header = http_header_get(headers, HEADER);

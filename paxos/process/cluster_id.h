@@ -57,6 +57,9 @@ void cluster_id_check(struct paxos_process *process, struct cluster_claim claim)
 /* Stops asking. */
 void cluster_id_close(struct cluster_id *cluster);
 
+/* True if a request has that header, and so comes from a member. */
+bool cluster_id_is_sent(struct text headers);
+
 /* True if the headers of a request name another cluster. */
 bool cluster_id_differs(const struct cluster_id *cluster, struct text headers);
 

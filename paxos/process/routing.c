@@ -349,6 +349,28 @@ static bool is_barred_by_quarantine(const struct paxos_process *process, const s
            !route->checks_quarantine;
 }
 
+/* A member calls another at its address in the role's list, and the Host header repeats that address. If it
+ * is at another position than NODE_ID, this process has another member's id. */
+static void check_own_id(struct paxos_process *process, const struct http_request *asked)
+{
+    enum peer_role role = peers_find_role(process->role->name);
+    const struct peer_group *group = &process->peers.of[role];
+
+    if (process->id > group->count) {
+        return; /* for example, this role does not read its own list */
+    }
+    for (uint32_t i = 1; i <= group->count; i++) {
+        const char *address = group->items[i].client.target.authority;
+        if (i != process->id && text_is(asked->host, address) && cluster_id_is_sent(asked->headers)) {
+            log_condition_say(&process->log, &process->wrong_id, LOG_WARNING, "fault",
+                              "NODE_ID=%u belongs to the member at %s: this one is at %s, position %u in %s, "
+                              "so set NODE_ID=%u",
+                              process->id, group->items[process->id].client.target.authority, address, i,
+                              peer_role_variables[role], i);
+        }
+    }
+}
+
 void process_serve(struct paxos_process *process, struct http_exchange *exchange,
                    const struct http_request *asked)
 {
@@ -362,6 +384,7 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
     struct text id;
 
     process->requests++;
+    check_own_id(process, asked);
     request.route = find_route(process->role->routes, asked, &id, allowed);
     if (request.route == NULL) {
         request.route = find_route(common_routes, asked, &id, allowed);
@@ -377,6 +400,9 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
     } else if (request.route == NULL && allowed->length > 0) {
         http_add_header(exchange, "Allow", buffer_text(allowed));
         fail_with_example(&request, HTTP_METHOD_NOT_ALLOWED, "this path does not support that method");
+    } else if (request.route == NULL && text_is(asked->path, "/propose")) {
+        fail_with_example(&request, HTTP_NOT_FOUND,
+                          STRING_OF("this is %s: a client needs the port of a proposer", process->name));
     } else if (request.route == NULL) {
         fail_with_example(&request, HTTP_NOT_FOUND, "there is no such path here");
     } else if (handle_request(&request, id) != 0) {

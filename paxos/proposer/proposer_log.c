@@ -174,6 +174,11 @@ static void log_contact(struct proposer_process *proposer)
             "%s sends heartbeats, but cannot be reached at %s, so another proposer takes over: open that "
             "port in its firewall",
             leader->name, leader->client.target.authority);
+    } else if (contact_is_unreachable(&proposer->contact, &proposer->rule) && status->twin != NULL) {
+        log_condition_say(
+            &process->log, &status->one_way_link, LOG_WARNING, "fault",
+            "the leader at %s also has NODE_ID=%u: give each proposer its position in PROPOSERS",
+            status->twin->client.target.authority, process->id);
     } else if (contact_is_unreachable(&proposer->contact, &proposer->rule)) {
         log_condition_say(
             &process->log, &status->one_way_link, LOG_WARNING, "fault",
