@@ -57,6 +57,7 @@ struct chat_broker {
     bool is_primary_ours;     /* the primary stores a write under its ticket, as far as the broker knows */
     bool awaits_first_answer; /* no server has answered yet, and the log does not say so yet */
     struct log_limit refusals;
+    struct log_condition stray_client;
 };
 
 /* ---- requests ---- */
@@ -263,6 +264,11 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     struct ticket ticket;
     struct text answer[ZMQ_FRAMES_MAX];
 
+    if (frames[0].length == 0) { /* a request begins so, and an answer never does */
+        log_condition_say(&broker->process.log, &broker->stray_client, LOG_WARNING, "discard",
+                          "a client has connected to the servers' port, %u: its BROKER needs the port %u",
+                          zmq_socket_port(&broker->servers), zmq_socket_port(&broker->clients));
+    }
     if (!ticket_read(frames[0], &ticket)) {
         return;
     }

@@ -93,7 +93,8 @@ void multicast_open(int port, datagram_handler *handler)
     check_uv(uv_ip4_addr(address, setting_number("MULTICAST_PORT", port, 65535), &group), "MULTICAST_GROUP");
     check_uv(uv_udp_init(uv_default_loop(), &udp), what);
     /* With UV_UDP_REUSEADDR, several nodes on one machine share the port. */
-    check_uv(uv_udp_bind(&udp, (struct sockaddr *)&group, UV_UDP_REUSEADDR), what);
+    int status = uv_udp_bind(&udp, (struct sockaddr *)&group, UV_UDP_REUSEADDR);
+    check_uv(status, status == UV_EADDRINUSE ? "MULTICAST_PORT" : what);
     check_uv(uv_udp_set_membership(&udp, address, interface, UV_JOIN_GROUP), what);
     check_uv(uv_udp_set_multicast_interface(&udp, interface), what);
     check_uv(uv_udp_set_multicast_ttl(&udp, ttl), what);

@@ -181,5 +181,5 @@ int bot_main(void)
     session_open(&bot.session, process);
     process_run(process);
     session_free(&bot.session);
-    return EXIT_SUCCESS;
+    return bot.session.is_at_servers_port ? EXIT_FAILURE : EXIT_SUCCESS;
 }

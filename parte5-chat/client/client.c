@@ -675,6 +675,7 @@ static void on_wait(struct chat_session *session, bool reached_broker)
     } else if (!reached_broker) {
         hint(client, _("no broker at %s (BROKER): waiting for it"), config_text("BROKER", SESSION_BROKER));
     }
+    session_suggest_port(session, "BROKER", SESSION_BROKER);
 }
 
 static void on_notice(struct chat_session *session, const char *sentence)
@@ -729,5 +730,6 @@ int client_main(void)
     line_queue_free(&client.lines);
     change_unref(client.write);
     change_list_free(&client.unsettled);
-    return client.failed && !typed ? EXIT_FAILURE : EXIT_SUCCESS;
+    bool has_failed = (client.failed && !typed) || client.session.is_at_servers_port;
+    return has_failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

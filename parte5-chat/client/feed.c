@@ -105,6 +105,10 @@ static void on_page(struct zmq_socket *socket, const struct text *frames, size_t
     struct chat_feed *feed = container_of(socket, struct chat_feed, pages);
     struct chat_process *process = feed->session->process;
     const struct chat_message *answer = &process->received;
+
+    if (session_leave_servers_port(feed->session, frames)) {
+        return;
+    }
     bool is_readable = process_receive(process, CHAT_ANSWER, frames[count - 1], "a server");
     bool has_id = answer->request_id.length > 0;
     bool is_late = feed->attempts == 0 || (has_id && !text_is(answer->request_id, feed->request_id.text));
@@ -206,6 +210,7 @@ static void report_missing_proxy(struct chat_feed *feed)
     } else {
         feed->on_notice(feed, STRING_OF(_("no proxy at %s (PROXY): messages do not arrive"), address));
     }
+    session_suggest_port(feed->session, "PROXY", FEED_PROXY);
 }
 
 static void report_connected_proxy(struct chat_feed *feed)
@@ -278,7 +283,7 @@ void feed_tick(struct chat_feed *feed, uint64_t now_ms)
     }
 }
 
-void feed_open(struct chat_feed *feed, const struct chat_session *session)
+void feed_open(struct chat_feed *feed, struct chat_session *session)
 {
     /* Without a limit, a socket that only receives never notices that its connection is dead. */
     const struct zmq_options publications = {.type = ZMQ_SUB,

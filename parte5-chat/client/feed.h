@@ -8,7 +8,7 @@
 #define FEED_PROXY "127.0.0.1:5558" /* the default of PROXY */
 
 struct chat_feed {
-    const struct chat_session *session; /* has the process and the token; not owned */
+    struct chat_session *session; /* has the process and the token; not owned */
     struct reader reader;
 
     struct zmq_socket publications; /* ZMQ_SUB at the proxy: [topic][publication] */
@@ -29,7 +29,7 @@ struct chat_feed {
 };
 
 /* Reads PROXY and BROKER, and connects, or exits. The caller has set the callbacks. */
-void feed_open(struct chat_feed *feed, const struct chat_session *session);
+void feed_open(struct chat_feed *feed, struct chat_session *session);
 
 /* Subscribes to a channel, or to a user's private messages. `answer` has accepted the join or the login. */
 void feed_subscribe(struct chat_feed *feed, struct text name, const struct chat_message *answer);

@@ -6,7 +6,11 @@
 #include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/foreign_refusal.h"
 #include "parte5-chat/wire/refusal.h"
+#include "parte5-chat/wire/ticket.h"
 
+#include <stdio.h>
+
+#define FIRST_DEFAULT_PORT  5555
 #define WAIT_FOR_PRIMARY_MS 200
 #define REQUEST_ROOM        4096 /* bytes; avoids a realloc that would leave a copy of a password */
 
@@ -125,12 +129,55 @@ static bool subscribes_alone(struct chat_session *session, const struct chat_mes
     return answer->status == STATUS_ERROR && refusal_is_of_service(answer);
 }
 
+void session_suggest_port(struct chat_session *session, const char *variable, const char *usual)
+{
+    static const char *const owners[] = {N_("the broker's port for clients"),
+                                         N_("the broker's port for servers"),
+                                         N_("the proxy's port for servers"),
+                                         N_("the proxy's port for clients"),
+                                         N_("the reference server's port"),
+                                         N_("a server's port")};
+    struct target given;
+    struct target right;
+
+    if (target_read(&given, config_text(variable, usual), NULL) != 0 ||
+        target_read(&right, usual, NULL) != 0) {
+        return;
+    }
+    size_t index = (size_t)given.port - FIRST_DEFAULT_PORT;
+    if (given.port != right.port && index < COUNT_OF(owners)) {
+        session->on_notice(session, STRING_OF(_("by default, %u is %s, and %s needs %u"), given.port,
+                                              _(owners[index]), variable, right.port));
+    }
+}
+
+bool session_leave_servers_port(struct chat_session *session, const struct text *frames)
+{
+    struct ticket ticket;
+
+    if (!ticket_read(frames[0], &ticket)) {
+        return false;
+    }
+    process_leave(session->process); /* it also removes the prompt from the screen */
+    if (!session->is_at_servers_port) {
+        session->is_at_servers_port = true;
+        fprintf(stderr,
+                _("parte5: BROKER=%s is the broker's port for servers.\n"
+                  "Clients and bots need its CLIENTS_PORT, by default 5555.\n"),
+                config_text("BROKER", SESSION_BROKER));
+    }
+    return true;
+}
+
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct chat_session *session = container_of(socket, struct chat_session, requests);
     const struct chat_message *received = &session->process->received;
-    int code = process_decode(session->process, CHAT_ANSWER, frames[count - 1], &session->unreadable);
 
+    if (session_leave_servers_port(session, frames)) {
+        return;
+    }
+    int code = process_decode(session->process, CHAT_ANSWER, frames[count - 1], &session->unreadable);
     if (subscribes_alone(session, received, code)) {
         forget_request(session);
         session->on_answer(session, &(struct chat_message){session->service, .status = STATUS_OK});

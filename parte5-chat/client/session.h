@@ -19,6 +19,7 @@ struct chat_session {
     struct uuid request_id; /* the same in every retry */
     enum chat_service service;
     uint64_t retry_at_ms, give_up_at_ms;
+    bool is_at_servers_port; /* the process leaves, and must exit with a failure */
     bool reported_wait;      /* on_wait was called for this request */
     struct error unreadable; /* why the last answer to it could not be decoded; else ERROR_NONE */
     struct buffer request;   /* the encoded request */
@@ -29,7 +30,7 @@ struct chat_session {
     void (*on_answer)(struct chat_session *, const struct chat_message *answer);
     /* Called once for a request that has timed out for the first time. May be NULL. */
     void (*on_wait)(struct chat_session *, bool reached_broker);
-    /* Gets a sentence for the user about a subscription. Needed only with subscriptions. */
+    /* Gets a sentence for the user about a subscription or a port. A bot needs none. */
     void (*on_notice)(struct chat_session *, const char *sentence);
 };
 
@@ -47,6 +48,15 @@ enum write_outcome { WRITE_DONE, WRITE_REFUSED, WRITE_POSSIBLY_DONE };
  * request id. */
 void session_log_invoke(struct chat_session *session, const struct chat_message *request);
 void session_log_complete(struct chat_session *session, enum write_outcome outcome);
+
+/* The broker puts a ticket before the requests that it sends to servers. So a client that gets one is
+ * connected to the servers' port, and takes other users' requests. If the frames show that, this function
+ * says so, makes the process leave, and returns true. */
+bool session_leave_servers_port(struct chat_session *session, const struct text *frames);
+
+/* For a peer that does not answer. If the setting has another of the chat's default ports than `usual` has,
+ * passes a sentence about that to on_notice. */
+void session_suggest_port(struct chat_session *session, const char *variable, const char *usual);
 
 void session_tick(struct chat_session *session, uint64_t now_ms);
 

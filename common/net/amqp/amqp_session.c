@@ -22,6 +22,9 @@
  * temporary queues would expire before its next attempt, again and again. */
 #define ANSWER_MS 60000
 
+#define PAGE_PORT_MIN 15672
+#define PAGE_PORT_MAX 15690
+
 /* ---- error messages ---- */
 
 static int amqp_reason_status(struct error *error, const char *what, int status)
@@ -73,6 +76,21 @@ int amqp_session_refused(struct amqp_session *session, const char *what, const a
     return amqp_reason_method(&session->error, request_or(session, what), close);
 }
 
+/* Completes the error of an attempt that has reached no broker, and returns its code. RabbitMQ's web page has
+ * the broker's port with a 1 in front, also where our Compose files move both. */
+static int suggest_port(struct amqp_session *session)
+{
+    unsigned port = session->url->port;
+    struct error advice;
+
+    if (port >= PAGE_PORT_MIN && port <= PAGE_PORT_MAX) {
+        error_set(&advice, ERROR_CONFIG,
+                  "%u is usually the port of RabbitMQ's web page, so try %u in AMQP_URL", port, port % 10000);
+        error_because_of(&session->error, &advice);
+    }
+    return session->error.code;
+}
+
 /* Reports OpenSSL's reason, after `what`. */
 static int report_tls_failure(struct amqp_session *session, const char *what)
 {
@@ -97,12 +115,14 @@ static int report_break(struct amqp_session *session, int status)
         return amqp_reason_status(&session->error, request_or(session, N_("the connection broke")), status);
     }
     if (status == AMQP_STATUS_CONNECTION_CLOSED) {
-        return error_set(&session->error, ERROR_BROKER,
-                         "the broker hung up during the login: check the user and the password, whether the "
-                         "port needs amqps://, and that it speaks AMQP 0-9-1");
+        error_set(&session->error, ERROR_BROKER,
+                  "the broker hung up during the login: check the user and the password, whether the port "
+                  "needs amqps://, and that it speaks AMQP 0-9-1");
+    } else {
+        error_set(&session->error, ERROR_BROKER,
+                  "the server does not speak AMQP 0-9-1 (does the port need amqps://?)");
     }
-    return error_set(&session->error, ERROR_BROKER,
-                     "the server does not speak AMQP 0-9-1 (does the port need amqps://?)");
+    return suggest_port(session);
 }
 
 /* ---- the socket ---- */
@@ -578,7 +598,8 @@ static int dial_next(struct amqp_session *session, int reason)
     }
     if (reason != 0) {
         session->is_refused = reason == ECONNREFUSED;
-        return error_set_errno(&session->error, ERROR_NETWORK, reason, "no connection");
+        error_set_errno(&session->error, ERROR_NETWORK, reason, "no connection");
+        return suggest_port(session);
     }
     return 0;
 }
@@ -638,8 +659,12 @@ int amqp_session_tick(struct amqp_session *session, unsigned elapsed_ms)
         return error_set(&session->error, ERROR_BROKER,
                          "TLS refused: the broker does not answer the handshake");
     }
-    if (session->phase == AMQP_GREETING || (session->request[0] != '\0' && session->waited_ms > ANSWER_MS)) {
-        return amqp_reason_status(&session->error, request_or(session, "login"), AMQP_STATUS_TIMEOUT);
+    if (session->phase == AMQP_GREETING) {
+        amqp_reason_status(&session->error, "login", AMQP_STATUS_TIMEOUT);
+        return suggest_port(session);
+    }
+    if (session->request[0] != '\0' && session->waited_ms > ANSWER_MS) {
+        return amqp_reason_status(&session->error, session->request, AMQP_STATUS_TIMEOUT);
     }
     session->silent_ms += elapsed_ms;
     if (session->silent_ms > 2 * session->heartbeat_ms) {
