@@ -55,10 +55,12 @@ static struct {
 
 static int value_at(const struct run *run, int seq, int key)
 {
-    while (seq > 0 && run->order[seq].key != key) {
-        seq--;
+    int value = NOT_SET;
+
+    for (int i = 1; i <= seq; i++) {
+        value = run->order[i].key == key ? run->order[i].value : value;
     }
-    return seq > 0 ? run->order[seq].value : NOT_SET;
+    return value;
 }
 
 static void require(const struct run *run, bool holds, const char *claim)

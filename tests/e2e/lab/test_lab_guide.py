@@ -77,7 +77,7 @@ class Guide:
         return str(path.stat().st_size) in positions
 
     def await_reaction(self):
-        """The guide reads, prints and reads again. So it has reacted to a line when it has read later ones."""
+        """The guide reads, prints and reads again. So it has reacted once it has read later lines."""
         for _ in range(3):
             self.log({"node": "test", "event": "note"})
             wait_until(self.has_read_all, "the guide to read the log")
