@@ -19,12 +19,15 @@
 
 static struct sim_options draw_options(struct random *random)
 {
-    struct sim_options options = {.nodes = 2 + (unsigned)random_below(random, 3),
-                                  .operations = 1 + (unsigned)random_below(random, 24),
-                                  .keys = 1 + (unsigned)random_below(random, 3),
-                                  .pace_ms = (unsigned)random_below(random, 100)};
+    struct sim_options options = {0};
+
+    options.nodes = 2 + (unsigned)random_below(random, 3);
+    options.operations = 1 + (unsigned)random_below(random, 24);
+    options.keys = 1 + (unsigned)random_below(random, 3);
+    options.pace_ms = (unsigned)random_below(random, 100);
     options.writers = 1 + (unsigned)random_below(random, options.nodes);
-    options.network.delay_max_ms = (uint32_t)random_below(random, 2) * (uint32_t)random_below(random, 30);
+    options.network.delay_max_ms = (uint32_t)random_below(random, 2); /* half of the runs have no delay */
+    options.network.delay_max_ms *= (uint32_t)random_below(random, 30);
     options.network.loss = random_below(random, 2) == 0 ? 0 : 0.05;
     options.network.duplicate = random_below(random, 2) == 0 ? 0 : 0.05;
     options.network.seed = random_next(random);

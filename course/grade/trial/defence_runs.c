@@ -51,9 +51,10 @@ static int draw_level(struct chooser *chooser)
 
 static struct trace draw_settings(struct chooser *chooser)
 {
-    struct trace settings = {.level = draw_level(chooser), .seed = (uint32_t)random_next(&chooser->random)};
+    struct trace settings = {.level = draw_level(chooser)};
     const struct exercise_level *level = &chooser->harness->exercise->levels[settings.level];
 
+    settings.seed = (uint32_t)random_next(&chooser->random);
     for (int i = 0; i < level->size_count && settings.size < USUAL_NODES; i++) {
         settings.size = level->sizes[i];
     }

@@ -34,24 +34,24 @@ struct fault_mix fault_mix_of(const struct world_options *options)
                                        TO_ACCEPTORS, TO_LEARNERS, STORE_ROLE};
     static const unsigned eager[] = {0, 4, 7, 8};
     struct random random = {random_mix(options->seed, WORLD_STEPS)};
-    struct fault_mix mix = {
-        .weights = {[STEP_DELIVER] = 72,
-                    [STEP_FLUSH] = CHOOSE(&random, flushes),
-                    [STEP_TICK] = CHOOSE(&random, ticks),
-                    [STEP_CLIENT] = CHOOSE(&random, clients),
-                    [STEP_CHECKPOINT] = CHOOSE(&random, checkpoints),
-                    [STEP_FAULT] = CHOOSE(&random, faults)},
-        .loss = CHOOSE(&random, losses),
-        .again = CHOOSE(&random, copies),
-        .reach = CHOOSE(&random, reaches),
-        .pace = CHOOSE(&random, paces),
-        .proposers = CHOOSE(&random, proposers),
-        .target = CHOOSE(&random, targets),
-        .heals_minimum = random_next(&random) % 3 == 0,
-        .eager = CHOOSE(&random, eager),
-        .resources = 1 + (unsigned)(random_next(&random) % WORLD_RESOURCES),
-        .bootstraps = random_next(&random) % 4 == 0,
-    };
+    struct fault_mix mix = {.weights[STEP_DELIVER] = 72};
+
+    /* Saved runs need the draws in this order. In an initializer, the compiler would choose it. */
+    mix.weights[STEP_FLUSH] = CHOOSE(&random, flushes);
+    mix.weights[STEP_TICK] = CHOOSE(&random, ticks);
+    mix.weights[STEP_CLIENT] = CHOOSE(&random, clients);
+    mix.weights[STEP_CHECKPOINT] = CHOOSE(&random, checkpoints);
+    mix.weights[STEP_FAULT] = CHOOSE(&random, faults);
+    mix.loss = CHOOSE(&random, losses);
+    mix.again = CHOOSE(&random, copies);
+    mix.reach = CHOOSE(&random, reaches);
+    mix.pace = CHOOSE(&random, paces);
+    mix.proposers = CHOOSE(&random, proposers);
+    mix.target = CHOOSE(&random, targets);
+    mix.heals_minimum = random_next(&random) % 3 == 0;
+    mix.eager = CHOOSE(&random, eager);
+    mix.bootstraps = random_next(&random) % 4 == 0;
+    mix.resources = 1 + (unsigned)(random_next(&random) % WORLD_RESOURCES);
 
     /* The stores have work only while Paxos makes progress. So in half of the runs with stores, faults hit
      * only the stores. */

@@ -217,7 +217,8 @@ static void a_damaged_message_is_refused_or_survives_a_round_trip(void **state)
     for (int i = 0; i < 100000; i++) {
         char bytes[] = WIRE;
         for (uint64_t left = 1 + random_below(&random, 3); left > 0; left--) {
-            bytes[random_below(&random, sizeof bytes - 1)] = likely[random_below(&random, sizeof likely)];
+            char byte = likely[random_below(&random, sizeof likely)];
+            bytes[random_below(&random, sizeof bytes - 1)] = byte;
         }
         struct message *message = decode((struct text){bytes, sizeof bytes - 1});
         if (message != NULL) {

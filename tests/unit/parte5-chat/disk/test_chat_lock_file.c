@@ -171,7 +171,8 @@ static void a_randomly_changed_lock_is_refused_or_valid(void **state)
         char changed[300];
         memcpy(changed, intact.bytes, intact.length);
         for (int k = rand() % 4; k >= 0; k--) {
-            changed[(size_t)rand() % intact.length] = (char)rand();
+            char byte = (char)rand();
+            changed[(size_t)rand() % intact.length] = byte;
         }
         bool truncate = rand() % 4 == 0;
         size_t length = truncate ? (size_t)rand() % intact.length : intact.length;

@@ -35,7 +35,8 @@ static struct ballot draw_ballot(struct random *random, struct ballot current)
     if (!once_in(random, 6)) {
         return current;
     }
-    return (struct ballot){draw_number(random, current.round + 3), (uint32_t)draw_number(random, 3)};
+    uint64_t round = draw_number(random, current.round + 3);
+    return (struct ballot){round, (uint32_t)draw_number(random, 3)};
 }
 
 /* Half of the messages have the type that the receiver waits for. */
@@ -59,7 +60,8 @@ static struct paxos_message *draw_message(struct random *random, enum paxos_type
     for (uint64_t count = random_below(random, 4); count > 0; count--) {
         struct value *value = value_create(&(struct client_command){1, random_below(random, 50)}, 1);
         uint64_t instance = random_below(random, 12);
-        paxos_message_add(message, instance, draw_ballot(random, current), once_in(random, 4) ? NULL : value);
+        bool has_value = !once_in(random, 4);
+        paxos_message_add(message, instance, draw_ballot(random, current), has_value ? value : NULL);
         value_release(value);
     }
     return message;

@@ -254,8 +254,8 @@ static void random_confirms_and_breaks_lose_and_reorder_nothing(void **state)
             /* Sometimes the broker confirms one or several, and sometimes the connection breaks. */
             uint64_t sent = window.sent != NULL ? window.last_tag + 1 - window.sent->tag : 0;
             if (sent > 0 && random_below(&random, 2) == 0) {
-                amqp_window_confirm(&window, window.sent->tag + random_below(&random, sent),
-                                    random_below(&random, 2) == 0, 0);
+                bool is_multiple = random_below(&random, 2) == 0;
+                amqp_window_confirm(&window, window.sent->tag + random_below(&random, sent), is_multiple, 0);
             }
             if (random_below(&random, 30) == 0) {
                 amqp_window_rewind(&window, false);
