@@ -11,7 +11,11 @@
 #include <stdint.h>
 #include <stdlib.h>
 
+/* cmocka 2 deprecates assert_in_range, and cmocka 1 lacks its successors. 2.0.1 reads the first spelling. */
+#define CMOCKA_DISABLE_DEPRECTATION_WARNINGS
+#define CMOCKA_DISABLE_DEPRECATION_WARNINGS
 #include <cmocka.h>
+#undef stop /* a macro of cmocka 2; tests have functions of that name */
 
 /* Runs the tests that ORDEM_TESTS names, or all if it is empty. Returns the exit status. */
 static inline int unit_run(struct CMUnitTest *tests, size_t count, CMFixtureFunction before,
