@@ -96,8 +96,12 @@ static bool look(struct backend *backend)
 
 static bool wait_until_ready(struct backend *backend, const struct member *member)
 {
-    backend->deadline_ms = backend->host->time_ms + GROUP_READY_MS;
-    while (!member->ready && !member->exited && backend_wait_more(backend)) {
+    const struct part_processes *part = backend->processes;
+    struct stopwatch start = stopwatch_start(backend->host->time_ms);
+
+    backend->deadline_ms = start.began_ms + STOPWATCH_LIMIT_MS;
+    while (!member->ready && !member->exited && !group_start_is_overdue(&part->group, &start) &&
+           backend_wait_more(backend)) {
     }
     if (!member->ready) {
         error_set(&backend->notice, ERROR_PROCESS, "%s did not start: see %.200s", member->name,

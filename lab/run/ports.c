@@ -22,7 +22,9 @@ static unsigned first_ephemeral_port(void)
     FILE *file = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
 
     if (file != NULL) {
-        (void)fscanf(file, "%u", &first);
+        if (fscanf(file, "%u", &first) != 1) {
+            first = PORT_EPHEMERAL;
+        }
         fclose(file);
     }
     bool leaves_room = first > PORT_LOWEST + PORTS_MIN && first <= UINT16_MAX;
