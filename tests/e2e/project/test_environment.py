@@ -84,6 +84,23 @@ def test_setup_disables_only_a_service_that_it_installed():
     assert done.returncode == 0 and "systemctl" not in calls, calls
 
 
+def apt_get_that_fails(error, calls):
+    """A mock that fails the first `calls` times for each of its commands."""
+    count = '[ "$(grep -c "^apt-get $1" "${0%/*}/calls")"'
+    return {"apt-get": f"{count} -gt {calls} ] || {{ echo 'E: {error}' >&2; exit 100; }}", "sleep": ""}
+
+
+def test_setup_waits_for_both_locks_of_apt_and_for_no_other_error():
+    done, calls = setup("parte1", "apt-get", 0, **apt_get_that_fails("Could not get lock /var/lib", 2))
+    assert re.findall(r"apt-get (\w+)", calls) == 3 * ["update"] + 3 * ["install"], calls
+    assert done.returncode == 0 and done.stderr.count("Waiting") == 2 and "E: " not in done.stderr, done
+
+    for error, is_awaited in ("Could not get lock /var/lib", True), ("No space left", False):
+        done, calls = setup("parte1", "apt-get", 0, **apt_get_that_fails(error, 1000))
+        assert done.returncode == 100 and done.stderr.endswith(f"E: {error}\n"), done
+        assert ("sleep" in calls) == is_awaited and "apt-get install" not in calls, calls
+
+
 def test_make_recompiles_for_another_compiler_and_counts_files():
     with tempfile.TemporaryDirectory() as folder:
 
