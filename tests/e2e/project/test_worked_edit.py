@@ -14,7 +14,8 @@ import sys
 from pathlib import Path
 
 from edits import apply_edits
-from ordem import ROOT, scratch_folder, wait_until
+from ordem import ROOT, Skip, scratch_folder, wait_until
+from ports import reserved_port
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
@@ -103,6 +104,33 @@ def long_the_page_shows_the_real_screens():
 
 def long_the_portuguese_page_shows_the_real_screens():
     check_page("docs/edit.pt-BR.md", "pt_BR.UTF-8")
+
+
+def long_gdb_stops_a_node_and_prints_its_command():
+    if shutil.which("gdb") is None:
+        raise Skip("needs gdb")
+    page = Path(ROOT, "docs/edit.md").read_text("utf-8")
+
+    def type_from_page(terminal: Terminal, line: str, answer: str) -> None:
+        assert f"`{line}`" in page, line
+        terminal.tmux("send-keys", "-l", f"{line}\n")
+        wait_until(lambda: answer in "\n".join(terminal.all()), terminal.all)
+
+    with copied_repository() as folder, reserved_port() as port:
+        assert type_in(folder, re.search(r"`(make short .*?)`", page)[1])[0] == 0
+        ana, bia = (
+            Terminal(80, 24, "sh", "-c", f"cd '{folder}' && {line}", LANG="C", MULTICAST_PORT=str(port))
+            for line in re.findall(r"^NODE_ID=.*", page, re.M)
+        )
+        with ana, bia:
+            wait_until(lambda: "bia is ready." in bia.all(), bia.all)
+            type_from_page(ana, "SET x 1", "deliver")
+            wait_until(lambda: "(gdb)" in bia.all(), bia.all)
+            type_from_page(bia, "call command_print(command)", 'SET x "1" (ana)')
+            type_from_page(bia, "up", "short.c:")
+            type_from_page(bia, "continue", "deliver  SET x")
+            bia.tmux("send-keys", "EXIT", "Enter")  # gdb would keep the node from ending with its terminal
+            wait_until(lambda: "exited normally" in "".join(bia.all()), bia.all)
 
 
 # No sanitizer: the page shows the ordinary build.
