@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
+#include "lab/base/screen.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
 #include "lab/rule/rule_watch.h"
@@ -115,13 +116,14 @@ static unsigned choose_finding(struct search *search)
     return chosen;
 }
 
-static void print_commands(struct search *search, unsigned finding)
+/* All commands but the first become the screen's details. */
+static void print_commands(struct search *search, unsigned finding, struct screen *screen)
 {
     const char *lab = getenv(TRY_LAB_VARIABLE);
     bool own_rule = strcmp(search->rule, search->task->own_rule) == 0;
     const char *program = getenv(TRY_FILE_VARIABLE) == NULL ? getenv(RULE_PROGRAM_VARIABLE) : NULL;
     bool is_command = program != NULL && strcmp(program, search->rule) == 0;
-    FILE *out = search->page.out;
+    FILE *out = screen->out;
 
     if (lab == NULL) { /* lab grade has started this program, and deletes the saved runs */
         return;
@@ -131,6 +133,7 @@ static void print_commands(struct search *search, unsigned finding)
     if (!own_rule) {
         try_print_argument(out, is_command ? "--program" : "--rule", search->rule);
     }
+    screen->details.start = screen_offset(screen);
     if (is_guarantee(finding)) {
         fprintf(out, "%s    %s", _("\n  As a diagram, in a browser:\n"), lab);
         try_print_argument(out, "report", saved_run_path(search, finding, ""));
@@ -150,6 +153,7 @@ static void print_commands(struct search *search, unsigned finding)
                 lab_compiles ? "" : STRING_OF("make %s && ", search->task->name), lab,
                 search->task->processes);
     }
+    screen->details.end = screen_offset(screen);
     fputc('\n', out);
 }
 
@@ -174,7 +178,7 @@ static void print_unsimulated(struct page *page)
     buffer_free(&sentence);
 }
 
-static void print_finding(struct search *search, unsigned finding)
+static void print_finding(struct search *search, unsigned finding, struct screen *screen)
 {
     const struct verdict *verdict = is_guarantee(finding) ? &search->judgement.verdicts[finding] : NULL;
     struct page *page = &search->page;
@@ -200,7 +204,7 @@ static void print_finding(struct search *search, unsigned finding)
     print_unsimulated(page);
     fputs(_("\n\n  The smallest run that was found:\n"), page->out);
     log_trace_print(search_last_log(search), &search->history, verdict, TRACE_LINES, page);
-    print_commands(search, finding);
+    print_commands(search, finding, screen);
 }
 
 static void print_table(struct search *search)
@@ -281,8 +285,11 @@ static void print_no_verdict(struct search *search)
 
 void answer_print_text(struct search *search)
 {
-    FILE *out = search->page.out;
+    FILE *output = search->page.out;
+    struct screen screen;
 
+    screen_open(&screen, output, 0);
+    FILE *out = search->page.out = screen.out;
     print_table(search);
     if (search->excused > 0) {
         fprintf(out, _("    Runs that may lose commands, and so mainly test recovery: %" PRIu64 ".\n"),
@@ -306,9 +313,11 @@ void answer_print_text(struct search *search)
     }
     bool is_as_expected = getenv(TRY_EXPECT_VARIABLE) != NULL && answer_outcome(search) == OUTCOME_HOLDS;
     if (choose_finding(search) != FINDINGS && !is_as_expected) {
-        print_finding(search, choose_finding(search));
+        print_finding(search, choose_finding(search), &screen);
     }
     fputc('\n', out);
+    screen_close(&screen);
+    search->page.out = output;
 }
 
 static void add_guarantee(struct search *search, cJSON *guarantees, enum guarantee g)
@@ -379,5 +388,5 @@ void answer_print_crash(struct search *search, int signal, struct text errors)
     }
     fflush(stdout);
     saved_run_write(search, FINDING_CRASH);
-    print_commands(search, FINDING_CRASH);
+    print_commands(search, FINDING_CRASH, &(struct screen){.out = search->page.out});
 }
