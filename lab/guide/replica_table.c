@@ -25,6 +25,8 @@ struct table {
     size_t running_count;
     size_t keys[KEYS_SHOWN];
     size_t key_count;
+    size_t column_width; /* at most */
+    bool omits_verb;     /* "deliver" would leave no room for the values */
 };
 
 /* ---- comparing the replicas on one key ---- */
@@ -277,7 +279,11 @@ static void add_delivery(struct column *column, const struct table *table, size_
         buffer_add_format(&command, "#%" PRId64 " ", write->seq);
     }
     add_write(&command, table, key, write);
-    column_add_step_of_kind(column, EVENT_DELIVER, buffer_text(&command));
+    if (table->omits_verb) {
+        column_add(column, STYLE_PLAIN, buffer_text(&command));
+    } else {
+        column_add_step_of_kind(column, EVENT_DELIVER, buffer_text(&command));
+    }
     buffer_free(&command);
 }
 
@@ -311,6 +317,19 @@ static void add_steps(struct column *column, const struct table *table, const st
         add_delivery(column, table, table->keys[of_earliest], &earliest->write);
         next[of_earliest]++;
     }
+}
+
+static bool steps_fit(const struct table *table)
+{
+    for (size_t r = 0; r < table->running_count; r++) {
+        struct column column = {0};
+        add_steps(&column, table, table->running[r]);
+        column_fit(&column, 0, SIZE_MAX);
+        if (column.width > table->column_width) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void add_held_value(struct column *column, const struct table *table,
@@ -371,7 +390,7 @@ static void print_columns(const struct table *table, const bool *is_running)
         for (size_t i = 0; is_running[r] && i < table->key_count; i++) {
             add_held_value(&columns[r], table, &replicas[r], table->keys[i]);
         }
-        column_fit(&columns[r], LEAST_WIDTH, table->page->width / count - strlen(GAP));
+        column_fit(&columns[r], LEAST_WIDTH, table->column_width);
     }
     columns_print(table->page, columns, count);
 }
@@ -458,6 +477,8 @@ void replica_table_print(const struct replica_values *values, const bool *is_run
         }
     }
     choose_keys(&table);
+    table.column_width = page->width / values->replica_count - strlen(GAP);
+    table.omits_verb = !steps_fit(&table);
     fputc('\n', page->out);
     print_columns(&table, is_running);
     print_findings(&table);

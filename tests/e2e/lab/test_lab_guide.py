@@ -423,6 +423,12 @@ def test_keys_and_values_stay_text_and_their_cells_differ_where_they_do():
                 assert first == second != third, rows
 
 
+def test_the_verb_gives_way_to_the_values():
+    with played() as guide:
+        guide.log(*(guide.delivery(name, "x", "apple", seq=100) for name in NODES))
+        guide.ends_with("  ".join(["#100 x = apple"] * 3), "  ".join(["x is apple"] * 3), AGREE)
+
+
 def test_five_long_names_get_five_labels():
     names = [f"student_10{number}" for number in range(1, 6)]
     with played(("parte1", *names)) as guide:
