@@ -98,7 +98,9 @@ static void print_write_at_follower(const struct guide_steps *steps)
 /* The write goes to a follower, which redirects it. So the same line works after the leader has stopped. */
 static void print_write_by_curl(const struct guide_steps *steps, const char *leader)
 {
-    const char *prefix = config_text("PORT_PREFIX", "");
+    const char *setting = config_text("PORT_PREFIX", "");
+    const char *colon = strrchr(setting, ':'); /* as in 127.0.0.1:, which names an interface */
+    const char *prefix = colon != NULL ? colon + 1 : setting;
     int follower = text_is(text_of(leader), "proposer-1") ? 2 : 1;
 
     fprintf(steps->page.out, _("Watch the cluster at http://localhost:%s%d\n"), prefix, PAXOS_PAGE_PORT);

@@ -199,6 +199,10 @@ def test_paxos_names_its_page_a_follower_for_curl_and_each_new_leader():
         wait_until(lambda: "proposer-4 is the leader now" in saved.read_text(), saved.read_text)
 
 
+def test_an_interface_in_the_port_prefix_is_no_part_of_a_port():
+    assert commands_of("paxos", PORT_PREFIX="127.0.0.1:1")[0].startswith("curl -L localhost:18002/")
+
+
 def test_the_last_command_shows_the_steps_alone():
     with played() as guide:
         steps = guide.steps()
