@@ -116,6 +116,13 @@ def long_the_minute_for_a_start_counts_only_while_the_nodes_can_run():
             assert len(run.events("node1", "deliver")) >= 3
 
 
+def test_no_source_discards_a_result_that_ubuntus_compiler_demands():
+    """With its default _FORTIFY_SOURCE, gcc warns despite a cast to void."""
+    calls = r"\(void\) ?(fscanf|fgets|fread|read|write|chdir|ftruncate|system|symlink)\("
+    folders = "common lab parte*-* paxos tests/unit tests/sim tests/tools"
+    assert type_in(ROOT, f"grep -rnE --include='*.c' '{calls}' {folders}") == (1, "")
+
+
 def test_the_settings_for_editors_find_the_headers_of_a_students_files():
     flags = source_of("compile_flags.txt").split()
     patterns = "p*/short.c", "parte*/order.c", "examples/languages/*.c", "exercises/*/skeleton/*.c"
