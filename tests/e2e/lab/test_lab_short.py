@@ -12,6 +12,7 @@ from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from short_edits import SOURCES, edited_copy, short
 from tap import main
+from test_lab_short_edits import with_edit
 
 HOLD_BACK = "    if (seq < next_seq || held[seq] != NULL) {"
 WITHOUT_HOLD_BACK = (HOLD_BACK, "    node_deliver(command);\n    return;\n" + HOLD_BACK)
@@ -244,6 +245,73 @@ def test_each_command_names_the_make_that_renews_an_old_program():
             notice = f"the program is older than {name}. To renew it: make {target}\n"
             for command in "run parte1 --ops 3", "play parte1", "demo parte1":
                 notices(clone, command, notice)
+
+
+# ---- a screen that fails shows why ----
+
+SANITIZER = "make short SANITIZE=address,undefined"
+DELIVER = "    node_deliver(command);"
+JOIN = "    multicast_join(receive);"
+
+# The nodes agree in the demo's race, because x = 2 waits for x = 1.
+HOLDS_BY_VALUE = (
+    DELIVER,
+    """static cJSON *held;
+    static bool has_delivered;
+    if (!has_delivered && *command_string(command, "value") == '2') {
+        command_replace(&held, command);
+        return;
+    }
+    node_deliver(command);
+    if (!has_delivered && held != NULL) {
+        node_deliver(held);
+    }
+    has_delivered = true;""",
+)
+
+
+def run_parte1(*replacements):
+    with scratch_folder() as folder:
+        rule = edited_copy(folder, "parte1", *replacements)
+        arguments = "--short", "--rule", rule, "--nodes", "1", "--ops", "1", "--out", f"{folder}/out"
+        status, _, err = lab("run", "parte1", *arguments)
+    return status, err
+
+
+def test_a_crash_gets_its_line_or_the_command_that_finds_it():
+    status, said = run_parte1((DELIVER, "command->child = (cJSON *)8;"))
+    assert status == 2 and "crashed (signal 11)" in said and "mine.c:" not in said and SANITIZER in said, said
+
+    _, said = run_parte1((DELIVER, "*(volatile int *)command->prev = 1;"))
+    assert re.search(r"crashed \(signal 11\): mine.c:\d+: receive\(\)$", said), said
+
+
+def test_a_main_that_reads_the_keyboard_gets_its_line():
+    headers = 'multicast.h"', 'multicast.h"\n#include <stdio.h>'
+    status, said = run_parte1(headers, (JOIN, 'int count; scanf("%d", &count);' + JOIN))
+    assert status == 2 and re.search(r"node1 hangs in a loop or a call: mine.c:\d+: main", said), said
+
+    status, said = run_parte1((JOIN, "uv_sleep(500);" + JOIN))
+    assert "hangs" not in said, said
+
+
+def long_a_demo_that_fails_says_why():
+    send = "    broker_send(INBOX, command);"
+    status, said = with_edit("demo parte3", (send, send + send))
+    assert status == 1 and re.search(
+        r'✗ parte3 promises "no duplicates", but node\d delivered SET x', said
+    ), said
+
+    status, said = with_edit("demo parte3")
+    assert status == 0 and "✗" not in said and "exit status" not in said, said
+
+    status, said = with_edit("demo parte2", HOLDS_BY_VALUE)
+    assert status == 1 and "✗" not in said and "The exit status is 1, because" in said, said
+
+
+def long_a_main_that_never_returns_gets_its_line():
+    status, said = run_parte1((JOIN, "for (;;) { uv_sleep(100); }" + JOIN))
+    assert status == 2 and re.search(r"node1 hangs in a loop or a call: mine.c:\d+: main", said), said
 
 
 if __name__ == "__main__":

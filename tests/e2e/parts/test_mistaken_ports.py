@@ -79,6 +79,8 @@ def first_warning_of_node(url):
 
 def test_the_port_of_the_brokers_page_gets_that_of_the_broker():
     assert "web page, so try 5683 in AMQP_URL" in first_warning_of_node(start_web_server(15683))
+    status, said = run("parte2-short", AMQP_URL=start_web_server(15672))
+    assert status == 1 and "so try 5672 in AMQP_URL" in said, said
     with hold_usual_port(15672) as closed:
         assert "so try 5672 in AMQP_URL" in first_warning_of_node(f"amqp://{address_of(closed)}")
     warning = first_warning_of_node(start_web_server(5672))
