@@ -201,7 +201,7 @@ void guide_steps_print(const struct guide_steps *steps, const char *leader)
         print_restart(steps, "LOG_FORMAT=short");
     }
     guide_suggest(steps, _("To see these steps again:"),
-                  STRING_OF("%s exec guide cat %s/" GROUP_STEPS, steps->compose, steps->group->folder));
+                  STRING_OF("%s exec guide cat " GROUP_STEPS, steps->compose));
 }
 
 void guide_steps_save(const struct guide_steps *steps, const char *leader)

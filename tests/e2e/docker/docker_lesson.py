@@ -237,7 +237,7 @@ def guide_stays_last(composition, up):
     """Late lines come from members that are still starting. So each container must first be healthy."""
     is_healthy = eventually(lambda: "starting" not in composition.compose("ps", "--format", "{{.Health}}")[1])
     time.sleep(3)  # part of the scenario: a person reads the steps
-    return is_healthy and up.text().endswith(" /group/steps")
+    return is_healthy and up.text().endswith(" cat steps")
 
 
 def use_folder(composition):

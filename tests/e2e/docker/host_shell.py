@@ -59,7 +59,7 @@ class Shell(Terminal):
 
     def guides_commands(self):
         """Waits until the guide of `up` has spoken. Returns the commands that it has on the screen."""
-        self.shows(r"^guide-1 +\|   docker .* exec guide cat ")
+        self.shows(r"^guide-1 +\|   docker .* exec guide cat steps$")
         rows = self.tmux("capture-pane", "-p", "-J")
         return re.findall(r"^guide-1 +\|   (\S.*?) *$", rows, re.M)
 

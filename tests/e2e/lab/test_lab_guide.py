@@ -64,7 +64,7 @@ class Guide:
         wait_until(lambda: last_lines() == list(lines), lambda: f"{lines} after {self.text()}")
 
     def steps(self):
-        wait_until(lambda: self.text().endswith("/steps\n"), self.text)
+        wait_until(lambda: self.text().endswith(" cat steps\n"), self.text)
         return self.text()[self.text().index("-----") :]
 
     def last_table(self):
@@ -149,7 +149,7 @@ def commands_in(text):
 
 def commands_of(part, **settings):
     with played(arguments_by_part()[part], **settings) as guide:
-        return commands_in(guide.steps().replace(str(guide.folder.path), "/group"))
+        return commands_in(guide.steps())
 
 
 # ---- the steps ----
@@ -161,7 +161,7 @@ def test_the_steps_of_each_part_fit_one_screen_in_both_languages():
         screens = []
         for language in "C.UTF-8", "pt_BR.UTF-8":
             with played(arguments, LC_ALL=language, ACCOUNTS="passwords" * part.endswith("ha")) as guide:
-                screens.append(guide.steps().replace(str(guide.folder.path), "/group"))
+                screens.append(guide.steps())
             rows = [math.ceil(len(PREFIX + line) / 80) for line in screens[-1].splitlines()]
             wrapped = [line for line, count in zip(screens[-1].splitlines(), rows) if count > 1]
             assert sum(rows) <= 23 and all(line.startswith("  ") for line in wrapped), screens[-1]
@@ -177,7 +177,7 @@ def test_the_race_by_hand_needs_a_restart_that_keeps_the_ports():
         "docker compose run --rm prompt node2",
         "docker compose run --rm core demo parte3 --short",
         "PORTS=400 LOG_FORMAT=short docker compose up",
-        "docker compose exec guide cat /group/steps",
+        "docker compose exec guide cat steps",
     ]
     assert not [line for line in commands_of("parte1", LAG_MS="3000", LOG_FORMAT="short") if " up" in line]
 
@@ -208,7 +208,7 @@ def test_the_last_command_shows_the_steps_alone():
         steps = guide.steps()
         guide.deliver("x", "1", "1", "1")
         guide.ends_with(AGREE)
-        assert Path(steps.split()[-1]).read_text() == steps
+        assert (guide.folder.path / steps.split()[-1]).read_text() == steps
 
 
 def test_each_write_by_curl_has_its_own_id():
