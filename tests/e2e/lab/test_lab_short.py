@@ -78,7 +78,7 @@ def test_the_readmes_demo_and_first_edit_show_their_screens():
         for page, language in ("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8"):
             text = Path(ROOT, page).read_text()
             settings = {"AMQP_URL": shared_broker().url, "LC_ALL": language}
-            before, after = re.findall(r"```text\n(.*?)```", text, re.S)
+            before, after = re.findall(r"```text\n(.*?)```", text, re.S)[-2:]
             edit, demo = re.search(r"(sed -i .*)\n(.*)\n", text).groups()
 
             status, printed = type_in(clone, re.search(r"`(build/lab demo .*?)`", text)[1], **settings)
