@@ -277,9 +277,9 @@ def compare(files, *arguments):
     return status, out, " ".join(err.split())
 
 
-def with_pattern(old, new, log=LOG):
+def with_pattern(old, new, text=LOG):
     assert old in PATTERN, old
-    return compare({"run.log": log}, "--lines", PATTERN.replace(old, new, 1))
+    return compare({"run.log": text}, "--lines", PATTERN.replace(old, new, 1))
 
 
 def test_no_violation_rests_on_an_unknown_group():
@@ -290,9 +290,9 @@ def test_no_violation_rests_on_an_unknown_group():
 
 
 def test_an_unknown_group_is_named_and_changes_no_verdict():
-    for log in LOG, LOG + DUPLICATE:
-        status, out, err = with_pattern("<time>", "<ts>", log)
-        assert '"ts"' in err and (status, out) == with_pattern("?<time>", "?:", log)[:2], (out, err)
+    for text in LOG, LOG + DUPLICATE:
+        status, out, err = with_pattern("<time>", "<ts>", text)
+        assert '"ts"' in err and (status, out) == with_pattern("?<time>", "?:", text)[:2], (out, err)
 
 
 def test_a_true_duplicate_stays_a_violation():
@@ -330,10 +330,10 @@ def test_the_heading_of_a_run_has_only_the_date_that_the_log_has():
     events += "5 ana stop", "5 bia stop"
     pattern = r"(?<time>.+:\d\d) (?<node>[a-z]+) (?<event>\w+)(?: (?<uuid>\w+))?"
     for date, shown in ("", ""), ("Dec 26 ", "12-26 "), ("2026-12-26 ", "2026-12-26 "):
-        log = "".join(
+        text = "".join(
             f"{date}{hour}:00:0{event}\n".replace("ID", f"m{hour}") for hour in (10, 11) for event in events
         )
-        _, out, _ = compare({"run.log": log}, "--lines", pattern)
+        _, out, _ = compare({"run.log": text}, "--lines", pattern)
         assert f"Run 2 of 2 in these files, started at {shown}11:00:00\n" in out, out
 
 
