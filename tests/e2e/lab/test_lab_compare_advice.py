@@ -115,9 +115,11 @@ def test_two_commands_with_one_id_get_the_usual_causes():
 
 
 def test_the_standard_output_of_a_node_is_not_its_log():
-    for output in b"", b'node1: type HELP for the commands\nx = "1"\n':
+    """The answers of a prompt may be those of a short program, for which only LOG_FILE helps."""
+    answers = b'node1: type HELP for the commands\nx = "1"\n'
+    for output, remedy in (b"", "2>&1"), (answers, "start each node with LOG_FILE="):
         status, out, err = lab("compare", "-", input=output)
-        assert status == 2 and "2>&1" in out + err
+        assert status == 2 and remedy in out + err
 
 
 if __name__ == "__main__":
