@@ -80,7 +80,8 @@ def test_the_sequencer_makes_the_replicas_agree():
 
 def long_the_readme_shows_the_real_screen():
     for page, language in (("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8")):
-        shown = re.search(r"```text\n(.*?)```", Path(ROOT, page).read_text(encoding="utf-8"), re.S)[1]
+        text = Path(ROOT, page).read_text(encoding="utf-8")
+        shown = re.search(r"lab demo parte2 parte3 --short.*?```text\n(.*?)```", text, re.S)[1]
         screen = show("parte2", "parte3", options=["--short"], LANG=language, LC_ALL=language)
         assert screen.startswith(shown), screen
 

@@ -280,6 +280,25 @@ def test_a_race_gets_its_cross_only_when_two_replicas_have_both_writes():
         guide.ends_with("x is 3  x is 3  x is 3", AGREE)
 
 
+def test_the_readme_shows_the_tables_of_parte1_and_parte3():
+    def cells(rows):
+        return [re.split(" {2,}", row.strip()) for row in rows]
+
+    for page, language in ("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8"):
+        block = re.search(r"```text\n.*?\n(.*?)```", (Path(ROOT) / page).read_text(), re.S)[1]
+        parte1, parte3 = zip(*(row.split("│") for row in block.splitlines()))
+        for shown, orders in (parte1, ("12", "21")), (parte3, ("12", "12")):
+            with played(("parte1", *NODES[:2]), LC_ALL=language) as guide:
+                guide.log(
+                    *(
+                        guide.delivery(name, "x", value) | ({"seq": int(value)} if shown is parte3 else {})
+                        for name, order in zip(NODES, orders)
+                        for value in order
+                    )
+                )
+                wait_until(lambda: cells(guide.last_table().splitlines()) == cells(shown), guide.text)
+
+
 def test_a_write_is_known_by_its_id():
     with played() as guide:
         guide.deliver("x", "12", "12", "12")

@@ -57,7 +57,7 @@ def long_a_char_is_signed_also_where_the_compiler_prefers_unsigned():
 def long_a_division_by_zero_ends_a_program_on_arm64():
     """For 1 / x, the compiler emits a comparison. So, as on arm64, only the added check stops the program."""
     tries = [(source, f"try {arguments}", function) for source, arguments, function in STUDENT_FILES]
-    real_run = ("parte1-multicast/short.c", "run parte1 --short --ops 3 --rule", "submit")
+    real_run = ("parte1-multicast/short.c", "run parte1 --short --writers 1 --ops 3 --rule", "submit")
     with copied_repository() as folder:
         path = path_with(folder, uname="echo aarch64")
         for (source, arguments, function), divisor in itertools.product([*tries, real_run], (0, 1)):
