@@ -1,5 +1,5 @@
-/* What the replicas of a running group have delivered and hold, as far as the group's log shows it.
- * replica_table.h prints that. The memory is bounded, whatever the group writes. */
+/* The deliveries and values of a running group's replicas, as far as the group's log shows them.
+ * replica_table.h prints them. The memory is bounded, whatever the group writes. */
 #ifndef ORDEM_REPLICA_VALUES_H
 #define ORDEM_REPLICA_VALUES_H
 

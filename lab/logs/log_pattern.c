@@ -31,7 +31,7 @@ struct unknown_group {
     bool varies;
 };
 
-/* What the patterns capture, and the lab cannot use. */
+/* The captured groups and events that the lab cannot use. */
 struct unused {
     struct unknown_group groups[UNKNOWN_MAX];
     size_t group_count;
