@@ -7,7 +7,7 @@
 #
 # On a bridge, datagrams hardly ever overtake each other. The demo chooses their order. To make typed commands race:
 #
-#   LAG_MS=3000 docker compose up
+#   docker compose exec guide lab lag 3000
 
 include: [tools.yml] # the image, and the commands for `docker compose run`
 

@@ -53,7 +53,7 @@ struct stalled *stalls_last(const struct stalls *stalls, struct text sender);
 /* Delivers the messages that are due. Call it after `faults` has changed. */
 void stalls_release(struct stalls *stalls);
 
-/* Removes any stalled message. NULL if there is none. */
+/* Removes the oldest message of any stream. NULL if there is none. */
 struct stalled *stalls_take(struct stalls *stalls);
 
 /* Call it after stalls_take has removed all messages. */

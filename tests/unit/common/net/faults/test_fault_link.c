@@ -36,9 +36,7 @@ static struct text sender_of(char key)
     return key < 'a' ? TEXT("NODE2") : TEXT("node3");
 }
 
-/* Sends one message for each of `keys`. All arrive at once. */
-static void send_all(struct unit_link *unit, enum fault_transport transport, bool keeps_order,
-                     const char *keys)
+static void open_link(struct unit_link *unit, enum fault_transport transport, bool keeps_order)
 {
     struct error error = {0};
 
@@ -47,7 +45,11 @@ static void send_all(struct unit_link *unit, enum fault_transport transport, boo
     uv_loop_init(&unit->loop);
     int code = fault_link_open(&unit->link, transport, &unit->loop, &unit->log.log, TEXT("node1"), &error);
     assert_int_equal(code, 0);
+}
 
+/* Sends one message for each of `keys`. All arrive at once. */
+static void send_keys(struct unit_link *unit, const char *keys)
+{
     unit->wanted = strlen(keys);
     for (size_t i = 0; keys[i] != '\0'; i++) {
         struct message *message = message_new(&(struct message){.key = {&keys[i], 1},
@@ -56,11 +58,17 @@ static void send_all(struct unit_link *unit, enum fault_transport transport, boo
                                                                 .message_uuid = {&keys[i], 1},
                                                                 .timestamp = TEXT("0"),
                                                                 .seq = MESSAGE_NO_SEQ});
-        struct receipt receipt = {1, transport == FAULT_STREAMS ? i + 1 : 0};
+        struct receipt receipt = {1, unit->link.transport == FAULT_STREAMS ? i + 1 : 0};
         fault_link_receive(&unit->link, message->sender_id, message, receipt);
         message_unref(message);
     }
+}
 
+static void send_all(struct unit_link *unit, enum fault_transport transport, bool keeps_order,
+                     const char *keys)
+{
+    open_link(unit, transport, keeps_order);
+    send_keys(unit, keys);
     while (unit->wanted > 0) {
         uv_run(&unit->loop, UV_RUN_DEFAULT);
     }
@@ -180,6 +188,36 @@ static void set_faults(struct unit_link *unit, const char *json)
     fault_watch_set(&unit->link.watch, &settings);
 }
 
+static void the_end_of_a_lag_releases_the_waiting_commands_in_their_order(void **state)
+{
+    (void)state;
+    struct unit_link unit;
+
+    open_link(&unit, FAULT_STREAMS, false);
+    set_faults(&unit, "{\"LAG_MS\":60000}");
+    send_keys(&unit, "Ab1C");
+    assert_string_equal(unit.arrived, "1/3 ");
+    assert_int_equal(fault_link_longest_delay_ms(&unit.link), 60000);
+
+    set_faults(&unit, "{}");
+    assert_string_equal(unit.arrived, "1/3 A/1 b/2 C/4 ");
+    assert_int_equal(fault_link_longest_delay_ms(&unit.link), 0);
+    assert_int_equal(count_faults(&unit, "settings"), 0);
+    close_all(&unit);
+}
+
+static void the_sequencers_link_ignores_the_lag_in_the_file(void **state)
+{
+    (void)state;
+    struct unit_link unit;
+
+    open_link(&unit, FAULT_STREAMS, true);
+    set_faults(&unit, "{\"LAG_MS\":60000}");
+    send_keys(&unit, "A1");
+    assert_string_equal(unit.arrived, "A/1 1/2 ");
+    close_all(&unit);
+}
+
 static void run_until_fault(struct unit_link *unit, const char *fault)
 {
     while (count_faults(unit, fault) == 0) {
@@ -252,6 +290,8 @@ static void invalid_holds_and_orders_are_refused(void **state)
 }
 
 UNIT_MAIN(cmocka_unit_test(with_a_lag_only_a_nodes_own_command_overtakes),
+          cmocka_unit_test(the_end_of_a_lag_releases_the_waiting_commands_in_their_order),
+          cmocka_unit_test(the_sequencers_link_ignores_the_lag_in_the_file),
           cmocka_unit_test(held_messages_arrive_in_the_order_of_net_next),
           cmocka_unit_test(a_released_message_does_not_cross_a_partition),
           cmocka_unit_test(during_a_hold_only_a_time_out_moves_the_clock),
