@@ -122,6 +122,7 @@ static int run_session(struct node_prompt *session, struct error *error)
 {
     if (isatty(STDOUT_FILENO) || isatty(STDIN_FILENO)) {
         printf(_("HELP lists the commands. EXIT or Ctrl-C leaves; %s keeps running.\n"), session->node);
+        puts(_("The log lines of all nodes appear here."));
         fflush(stdout);
     }
     run_host_open(&session->host, session->folder);

@@ -15,31 +15,34 @@ import time
 from pathlib import Path
 
 from group_folder import NODES, Folder, multicast, start_nodes, stop_all
-from ordem import ROOT, environment_without, program, wait_until
+from ordem import ROOT, environment_without, lab, program, wait_until
 from parte1_group import Group
 from rabbitmq import shared_broker
 from replica_group import Store
+from repository_copy import copied_repository, type_in
 from tap import main
 
 PREFIX = "cluster-store-1  | "  # Compose's longest
 FILES = ["p*/tools.yml", "parte5-chat/tools.ha.yml"]
 UNDER_LOAD = {"ts": "2100-01-01T00:00:00Z"}  # no second has passed since a line with this time
-AGREE = "✓ the replicas agree on this key now"
-DIFFER = "✗ the replicas differ: same writes, different orders"
-CANNOT_TELL = "? the log cannot tell: write the key again to compare"
+AGREE = "✓ the replicas agree on x"
+DIFFER = "✗ the replicas differ on x: same writes, different orders"
+CANNOT_TELL = "? the log cannot tell about x: SET it again to compare"
+MORE_KEYS = "(more keys are not shown: see the members' lines above)"
+MORE_STEPS = "(for the other steps, see the members' lines above)"
 CHAT = ("parte5", "broker", "server1", "server2", "server3")
 
 
 class Guide:
     """A running guide. A test may play its members: it then takes their locks, and writes their lines."""
 
-    def __init__(self, folder, *arguments, **settings):
+    def __init__(self, folder, *arguments, lab_path=None, **settings):
         self.folder, self.locks, self.deliveries = folder, {}, {}
         self.path = folder.path / "guide.txt"
         environment = environment_without("LOG_", "LAG_", "PORT") | folder.settings | settings
         with open(self.path, "w") as out:
             self.process = subprocess.Popen(
-                [program("lab"), "guide", *arguments], env=environment, stdout=out
+                [lab_path or program("lab"), "guide", *arguments], env=environment, stdout=out
             )
 
     def __enter__(self):
@@ -102,27 +105,30 @@ class Guide:
     def elect(self, name):
         self.log(
             {"node": name, "event": "elect", "state": "leads"},
-            {"node": name, "event": "clock", "state": "round"},
+            {"node": name, "event": "clock", "state": "round", "level": "debug"},
         )
 
     def delivery(self, name, key, value, **fields):
         """The key and the value identify the write, unless `fields` has its message_uuid."""
         self.deliveries[name] += 1
+        return self.step(name, "deliver", key, value, ordem_local=self.deliveries[name], **fields)
+
+    def step(self, name, event, key, value, **fields):
+        """A line about that write."""
         command = {"message_uuid": f"{key}-{value}"[-40:], "command_type": "SET", "key": key, "value": value}
-        return {"node": name, "event": "deliver", "ordem_local": self.deliveries[name]} | command | fields
+        return {"node": name, "event": event} | command | fields
 
     def deliver(self, key, *orders):
         """Each node delivers the values of its list, or the characters of its string."""
         self.log(*(self.delivery(name, key, value) for name, order in zip(NODES, orders) for value in order))
 
-    def post(self, seq, servers, **fields):
-        """The first server is the primary."""
+    def post(self, seq, servers, is_replay=False, **fields):
+        """The first server is the primary, unless the servers only catch up on the post."""
         post = {"command_type": "publish", "sender_id": "ana", "key": "sala", "seq": seq, "epoch": 1} | fields
         post["message_uuid"] = f"post-{seq}"
-        self.log(
-            *({"node": f"server{number}", "event": "deliver"} | post for number in reversed(servers)),
-            {"node": f"server{servers[0]}", "event": "send"} | post,
-        )
+        deliveries = [{"node": f"server{number}", "event": "deliver"} | post for number in reversed(servers)]
+        sends = [] if is_replay else [{"node": f"server{servers[0]}", "event": "send"} | post]
+        self.log(*deliveries, *sends)
 
 
 @contextlib.contextmanager
@@ -152,6 +158,19 @@ def commands_of(part, **settings):
         return commands_in(guide.steps())
 
 
+def agree(key):
+    return f"✓ the replicas agree on {key}"
+
+
+def race_of_parte3(guide, names=NODES):
+    """The lines of the guide's race: node2 gets its own write, #2, while the lag delays #1."""
+    one, two = ("x", "1"), ("x", "2")
+    lines = [guide.step("sequencer", "send", *one, seq=1), guide.step("sequencer", "send", *two, seq=2)]
+    lines += [guide.step("node2", "fault", *one, seq=1, fault="delay", delay_ms=3000)]
+    lines += [guide.step("node2", event, *two, seq=2) for event in ("receive", "hold")]
+    return lines + [guide.delivery(name, "x", value, seq=int(value)) for name in names for value in "12"]
+
+
 # ---- the steps ----
 
 
@@ -168,18 +187,68 @@ def test_the_steps_of_each_part_fit_one_screen_in_both_languages():
         assert commands_in(screens[0]) == commands_in(screens[1]) and screens[0] != screens[1]
 
 
-def test_the_race_by_hand_needs_a_restart_that_keeps_the_ports():
+def test_the_race_by_hand_needs_no_restart():
     assert commands_of("parte3", PORTS="400") == [
         "docker compose run --rm demo",
         "docker compose run --rm compare",
-        "PORTS=400 LAG_MS=3000 docker compose up",
+        "docker compose exec guide lab lag 3000",
         "docker compose run --rm prompt node1",
         "docker compose run --rm prompt node2",
         "docker compose run --rm core demo parte3 --short",
-        "PORTS=400 LOG_FORMAT=short docker compose up",
         "docker compose exec guide cat steps",
     ]
-    assert not [line for line in commands_of("parte1", LAG_MS="3000", LOG_FORMAT="short") if " up" in line]
+    assert not [line for line in commands_of("parte1", LAG_MS="3000") if " lag " in line]
+
+
+def test_no_step_composes_the_users_up_command():
+    for part in arguments_by_part():
+        assert not [line for line in commands_of(part, ACCOUNTS="passwords") if " up" in line]
+
+
+def test_lab_lag_lets_typed_writes_race_and_keeps_the_other_faults():
+    def delivered():
+        return [
+            (line["node"], line["value"]) for line in group.folder.events("deliver") if line["key"] == "x"
+        ]
+
+    def delaying(key):
+        return sorted(line["node"] for line in group.folder.events("fault") if line.get("key") == key)
+
+    def all_have_read_the_file():
+        for fifo in group.fifos:
+            Path(fifo).write_text("SET probe 1\n")
+        return set(delaying("probe")) == set(NODES)
+
+    with multicast() as group:
+        group.folder.faults.write_text('{"NET_SEED": 18446744073709551615, "LAG_MS": 0}')
+        status, out, _ = lab("lag", "60000", **group.folder.settings)
+        assert status == 0 and "60000 ms late" in out
+        assert json.loads(group.folder.faults.read_text()) == {"NET_SEED": 2**64 - 1, "LAG_MS": 60000}
+        wait_until(all_have_read_the_file, "the lag at each node")
+
+        for fifo, value in zip(group.fifos, "12"):
+            Path(fifo).write_text(f"SET x {value}\n")
+        wait_until(lambda: len(delaying("x")) == 4 and len(delivered()) == 2, delivered)
+        assert sorted(delivered()) == [("node1", "1"), ("node2", "2")]
+
+        assert lab("lag", "0", **group.folder.settings)[:2] == (0, "The lag has ended.\n")
+        wait_until(lambda: len(delivered()) == 6, delivered)
+        assert dict(delivered())["node1"] == "2" and dict(delivered())["node2"] == "1"
+
+
+def test_lab_lag_says_why_it_changes_nothing():
+    def refusal(*arguments):
+        status, _, errors = lab("lag", *arguments, **guide.folder.settings)
+        assert status == 2 and not guide.folder.faults.exists()
+        return errors
+
+    with played() as guide:
+        assert "usage: " in refusal()
+        assert "in milliseconds" in refusal("3s") and "at most 60000" in refusal("60001")
+        guide.start("demo")
+        assert "a demo is running" in refusal("3000")
+        guide.log({"node": "proposer-1", "event": "start", "part": "paxos"})
+        assert "LAG_MS has no effect" in refusal("3000")
 
 
 def test_parte4_writes_at_the_leader_and_at_a_follower():
@@ -197,6 +266,21 @@ def test_paxos_names_its_page_a_follower_for_curl_and_each_new_leader():
         guide.ends_with("proposer-4 is the leader now. To start proposer-1 again:", "docker start proposer-1")
         saved = guide.folder.path / "steps"
         wait_until(lambda: "proposer-4 is the leader now" in saved.read_text(), saved.read_text)
+
+
+def test_the_latest_curl_goes_to_a_proposer_that_runs_and_does_not_lead():
+    def ports():
+        saved = (guide.folder.path / "steps").read_text()
+        return [re.findall(r"localhost:(\d+)/propose", text)[-1:] for text in (guide.text(), saved)]
+
+    with played(arguments_by_part()["paxos"]) as guide:
+        guide.elect("proposer-2")
+        wait_until(lambda: ports() == [["8001"]] * 2, guide.text)
+        guide.stop("proposer-1")
+        wait_until(lambda: ports() == [["8003"]] * 2, guide.text)
+        for number in 3, 4, 5:
+            guide.stop(f"proposer-{number}")
+        wait_until(lambda: ports() == [["8002"]] * 2, guide.text)
 
 
 def test_an_interface_in_the_port_prefix_is_no_part_of_a_port():
@@ -241,8 +325,8 @@ def test_after_the_demo_of_parte1_the_guide_shows_the_order_and_the_loss():
             "deliver k2 = C  deliver k2 = C",
             "k1 is B  k1 is B  k1 is A",
             "k2 is C  k2 is C  k2 is not set",
+            DIFFER.replace(" x:", " k1:"),
             "… node3 has not delivered k2 = C",
-            DIFFER,
         )
 
 
@@ -262,41 +346,128 @@ def test_a_late_replica_is_named_until_it_delivers():
 def test_a_race_gets_its_cross_only_when_two_replicas_have_both_writes():
     with played() as guide:
         guide.deliver("x", "1", "2")
-        guide.ends_with(
-            "x is 1  x is 2  x is not set",
-            "… node1 has not delivered x = 2",
-            "… node2 has not delivered x = 1",
-            "… node3 has not delivered x = 1, x = 2",
-        )
+        guide.ends_with("x is 1  x is 2  x is not set", "… node2, node3 have not delivered x = 1")
         guide.deliver("x", "", "1", "1")  # the values are equal, but x = 2 is still on its way
-        guide.ends_with("… node1 has not delivered x = 2", "… node3 has not delivered x = 2")
+        guide.ends_with("… node1, node3 have not delivered x = 2")
         guide.deliver("x", "2", "", "2")
         guide.ends_with("x is 2  x is 1  x is 2", DIFFER)
 
         spellings = zip(NODES, (1, 1.0, 1))
         guide.log(*(guide.delivery(name, "y", one, message_uuid="y") for name, one in spellings))
-        guide.ends_with("x is 2  x is 1  x is 2", "y is 1  y is 1  y is 1", DIFFER)  # x stays visible
+        guide.ends_with("x is 2  x is 1  x is 2", "y is 1  y is 1  y is 1", DIFFER, agree("y"))
         guide.deliver("x", "3", "3", "3")
         guide.ends_with("x is 3  x is 3  x is 3", AGREE)
 
 
 def test_the_readme_shows_the_tables_of_parte1_and_parte3():
     def cells(rows):
-        return [re.split(" {2,}", row.strip()) for row in rows]
+        return [re.split(" {2,}", row.strip()) for row in rows if row.strip()]
 
     for page, language in ("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8"):
         block = re.search(r"```text\n.*?\n(.*?)```", (Path(ROOT) / page).read_text(), re.S)[1]
         parte1, parte3 = zip(*(row.split("│") for row in block.splitlines()))
-        for shown, orders in (parte1, ("12", "21")), (parte3, ("12", "12")):
+        for shown in parte1, parte3:
             with played(("parte1", *NODES[:2]), LC_ALL=language) as guide:
-                guide.log(
-                    *(
-                        guide.delivery(name, "x", value) | ({"seq": int(value)} if shown is parte3 else {})
-                        for name, order in zip(NODES, orders)
-                        for value in order
-                    )
-                )
+                if shown is parte1:
+                    guide.deliver("x", "12", "21")
+                else:
+                    guide.log(*race_of_parte3(guide, NODES[:2]))
                 wait_until(lambda: cells(guide.last_table().splitlines()) == cells(shown), guide.text)
+
+
+def test_parte3_shows_the_hold_and_names_only_the_causes_that_it_saw():
+    steps = [
+        "deliver #1 x = 1  hold  #2 x = 2  deliver #1 x = 1",
+        "deliver #2 x = 2  deliver #1 x = 1  deliver #2 x = 2",
+        "deliver #2 x = 2",
+        "x is 2  x is 2  x is 2",
+    ]
+    numbered = "sequencer numbered the writes"
+    with played() as guide:
+        guide.log(*race_of_parte3(guide))
+        guide.ends_with(*steps, numbered, "the simulated network delayed #1, so node2 held #2 back", AGREE)
+    with played() as guide:
+        guide.log(*(line for line in race_of_parte3(guide) if line["event"] != "fault"))
+        guide.ends_with(*steps, numbered, AGREE)
+    with played() as guide:  # #1 has left the simulated network, and a second process has numbered a write
+        lines = race_of_parte3(guide)
+        lines[1]["node"] = "node2"
+        guide.log(*lines[:3], guide.step("node2", "receive", "x", "1", seq=1), *lines[3:])
+        guide.ends_with(*steps, AGREE)
+
+
+def test_a_discarded_write_is_not_late():
+    with played() as guide:
+        guide.deliver("x", "1", "2", "1")
+        guide.log(*(guide.step(name, "discard", "x", value) for name, value in zip(NODES, "212")))
+        discards = "discard x = 2  discard x = 1  discard x = 2"
+        guide.ends_with(discards, "x is 1  x is 2  x is 1", "✗ the replicas differ on x")
+    with played() as guide:
+        guide.deliver("x", "1", "21", "1")
+        guide.log(*(guide.step(name, "discard", "x", "2") for name in ("node1", "node3")))
+        guide.ends_with("x is 1  x is 1  x is 1", AGREE)
+
+
+def race_del_against_set(guide):
+    def remove(name):
+        line = guide.delivery(name, "x", None, command_type="DEL")
+        del line["value"]
+        return line
+
+    guide.log(
+        *(guide.delivery("node1", "x", "1"), remove("node1")),
+        *(remove("node2"), guide.delivery("node2", "x", "1")),
+        *(guide.delivery("node3", "x", "1"), remove("node3")),
+    )
+
+
+def test_a_command_of_unknown_effect_is_shown_and_gets_no_verdict():
+    with played() as guide:
+        race_del_against_set(guide)
+        values = "x: unknown effect  x is 1  x: unknown effect"
+        guide.ends_with("deliver DEL x  deliver x = 1  deliver DEL x", values, CANNOT_TELL)
+        guide.deliver("x", "2", "2", "2")
+        guide.ends_with(AGREE)
+
+
+# No sanitizer: it builds the ordinary programs.
+def long_the_table_follows_the_traits_of_a_new_command():
+    """The first steps of the recipe for DEL in docs/extending.md."""
+    traits = re.search(r'`(\{"DEL".*?\})`', Path(ROOT, "docs/extending.md").read_text())[1]
+    additions = {
+        "common/message.h": ("    COMMAND_RULE,", "COMMAND_DEL,"),
+        "common/message.c": (
+            "    case COMMAND_GET:",
+            f"case COMMAND_DEL: return (struct command_traits){traits};",
+        ),
+        "common/kv_store.c": ("    case COMMAND_GET:", "case COMMAND_DEL:"),
+    }
+    with copied_repository() as folder:
+        for name, (place, addition) in additions.items():
+            path = Path(folder, name)
+            text = path.read_text().replace(place, addition + place, 1)
+            path.unlink()
+            path.write_text(text)
+        status, output = type_in(folder, "make build/group/lab")
+        assert status == 0, output
+        with played(lab_path=f"{folder}/build/group/lab") as guide:
+            race_del_against_set(guide)
+            guide.ends_with("x is not set  x is 1  x is not set", DIFFER)
+
+
+def test_a_process_without_a_column_is_named_beside_its_writes():
+    with played() as guide:
+        guide.deliver("x", "1", "1", "1")
+        guide.ends_with("x is 1  x is 1  x is 1", AGREE)
+        guide.log(guide.step("short", "deliver", "x", "1", ordem_local=1))
+        guide.ends_with("short also delivered, but is not compared", AGREE)
+        guide.deliver("y", "1", "1", "1")
+        guide.ends_with("y is 1  y is 1  y is 1", agree("y"))
+
+        guide.log(*(guide.step(f"n{number}", "deliver", "y", "1", ordem_local=1) for number in range(9)))
+        wait_until(
+            lambda: "n0, n1, n2, n3, n4, n5, … also delivered, but are not" in guide.text(), guide.text
+        )
 
 
 def test_a_write_is_known_by_its_id():
@@ -310,10 +481,11 @@ def test_a_repeated_delivery_is_not_called_another_order():
     with played() as guide:
         guide.deliver("x", "12", "121", "122")
         guide.ends_with(
-            "deliver x = 1  deliver x = 2",
-            "x is 2  x is 1  x is 2",
-            "✗ the replicas differ: node2 delivered a write again",
+            "deliver x = 1  deliver x = 2", "x is 2  x is 1  x is 2", "✗ the replicas differ on x"
         )
+    with played() as guide:
+        guide.deliver("x", "122", "211", "12")
+        guide.ends_with("x is 2  x is 1  x is 2", DIFFER)
 
 
 def test_a_lost_write_stays_until_a_later_one_replaces_it_everywhere():
@@ -321,20 +493,34 @@ def test_a_lost_write_stays_until_a_later_one_replaces_it_everywhere():
         guide.deliver("x", "1", "1")
         guide.ends_with("… node3 has not delivered x = 1")
         guide.deliver("y", "a", "a", "a")
-        guide.ends_with("y is a  y is a  y is a", "… node3 has not delivered x = 1")
+        guide.ends_with("y is a  y is a  y is a", "… node3 has not delivered x = 1", agree("y"))
         guide.deliver("x", "2", "2", "2")  # a rule that ignores older writes has the same log
         guide.ends_with("x is 2  x is 2  x is 2", AGREE)
 
 
-def test_the_column_of_a_late_replica_begins_at_the_same_write():
+def test_the_keys_share_the_rows_and_omitted_steps_get_a_mark():
     with played() as guide:
-        guide.deliver("x", "123456", "123456", "1234")
+        guide.deliver("x", "12", "21", "12")
+        guide.deliver("y", "123456789", "123456789", "123456")
         guide.ends_with(
             "node1  node2  node3",
-            *("  ".join([f"deliver x = {value}"] * count) for value, count in zip("3456", (3, 3, 2, 2))),
-            "x is 6  x is 6  x is 4",
-            "… node3 has not delivered x = 5, x = 6",
+            "(3 more steps)  (3 more steps)  deliver x = 1",
+            "deliver x = 1  deliver x = 2  deliver x = 2",
+            "deliver x = 2  deliver x = 1  deliver y = 1",
+            *(f"deliver y = {n}  deliver y = {n}  deliver y = {n - 2}" for n in range(4, 9)),
+            "deliver y = 9  deliver y = 9",
+            "x is 2  x is 1  x is 2",
+            "y is 9  y is 9  y is 6",
+            MORE_STEPS,
+            DIFFER,
+            "… node3 has not delivered y = 7",
         )
+
+
+def test_the_order_is_named_as_the_cause_only_if_the_columns_show_it():
+    with played() as guide:
+        guide.deliver("x", "abcdefghijklmnop", "ijklmnopabcdefgh", "abcdefghijklmnop")
+        guide.ends_with("x is p  x is h  x is p", MORE_STEPS, "✗ the replicas differ on x")
 
 
 def test_a_value_that_the_log_does_not_show_gets_its_reason():
@@ -346,7 +532,7 @@ def test_a_value_that_the_log_does_not_show_gets_its_reason():
         assert "(down)" in guide.last_table()
 
         guide.start("node3")
-        guide.ends_with("x is 2  x is 2  x is not set", "… node3 has not delivered x = 1, x = 2")
+        guide.ends_with("x is 2  x is 2  x is not set", "… node3 has not delivered x = 1")
         assert "(starts empty)" in guide.last_table()
         guide.log({"node": "node3", "event": "recover", "installed_seq": 2, "keys": 1})
         guide.ends_with("x is 2  x is 2  x: copy up to #2", CANNOT_TELL)
@@ -355,7 +541,9 @@ def test_a_value_that_the_log_does_not_show_gets_its_reason():
 
         guide.deliveries["node1"] += 1  # the log lacks a delivery, which may have written x
         guide.deliver("y", "4", "4", "4")
-        guide.ends_with("x: gap in the log  x is 3  x is 3", "y is 4  y is 4  y is 4", CANNOT_TELL)
+        guide.ends_with(
+            "x: gap in the log  x is 3  x is 3", "y is 4  y is 4  y is 4", CANNOT_TELL, agree("y")
+        )
 
         guide.stop("node2")
         guide.stop("node3")
@@ -379,36 +567,50 @@ def test_a_snapshot_has_the_values_of_its_sender_unless_that_peer_has_moved_on()
     with played() as guide:
         guide.log(guide.delivery("node1", "x", "1", seq=1), snapshot | {"node": "node2"})
         guide.log(guide.delivery("node1", "x", "2", seq=2), snapshot | {"node": "node3"})
-        guide.ends_with(
-            "x is 2  x is 1  x: copy up to #1",
-            "… node2 has not delivered x = 2",
-            "… node3 has not delivered x = 2",
-        )
+        guide.ends_with("x is 2  x is 1  x: copy up to #1", "… node2, node3 have not delivered x = 2")
 
 
 def test_of_many_keys_the_guide_shows_a_few_and_claims_nothing_about_a_forgotten_one():
     with played() as guide:
         writes = [guide.delivery(name, f"k{key}", "a") | UNDER_LOAD for key in range(4000) for name in NODES]
         guide.log(*writes, guide.delivery("node2", "k3990", "b"))
-        guide.ends_with("… node1 has not delivered k3990 = b", "… node3 has not delivered k3990 = b")
+        guide.ends_with(
+            *map(agree, ("k3997", "k3998", "k3999")), "… node1, node3 have not delivered k3990 = b"
+        )
         (table,) = guide.text().split("\n\n  node1")[1:]
-        assert len(table.splitlines()) == 12 and "k3990 is b" in table, table
+        assert len(table.splitlines()) == 15 and "k3990 is b" in table and MORE_KEYS in table, table
 
         guide.deliver("k3990", "b", "", "b")
-        guide.ends_with(AGREE)
+        guide.ends_with("k3990 is b  k3990 is b  k3990 is b", agree("k3990"))
         guide.deliver("k0", "b")
         guide.ends_with(
-            "k0 is b  k0: not tracked  k0: not tracked",
-            "… node2 has not delivered k0 = b",
-            "… node3 has not delivered k0 = b",
+            "k0 is b  k0: not tracked  k0: not tracked", "… node2, node3 have not delivered k0 = b"
         )
+        guide.deliver("n", "c")
+        wait_until(lambda: re.search("n is c +n is not set +n is not set", guide.last_table()), guide.text)
+
+
+def test_the_newest_keys_stay_when_one_replica_delivers_after_the_other():
+    with played() as guide:
+        guide.log(*(guide.delivery(name, f"k{key}", "a") for name in NODES for key in range(200)))
+        guide.ends_with(MORE_KEYS, *(agree(f"k{key}") for key in range(196, 200)))
+
+
+def test_a_key_that_has_diverged_keeps_its_cross_among_any_number_of_others():
+    with played() as guide:
+        for key in "abcdefghi":
+            guide.deliver(key, "12", "21", "12")
+        guide.log(*(guide.delivery(name, f"k{key}", "a") for key in range(200) for name in NODES))
+        crosses = (DIFFER.replace(" x:", f" {key}:") for key in "ghi")
+        guide.ends_with(MORE_KEYS, *crosses, agree("k199"), "✗ the replicas also differ on f, e, d, c, …")
+        assert len(guide.last_table().splitlines()) <= 22
 
 
 def test_the_guide_reads_the_lines_that_follow_a_rotation_in_the_old_file():
     with played() as guide:
         (guide.folder.path / "log.jsonl").rename(guide.folder.path / "log.jsonl.1")
         guide.deliver("x", "1")
-        guide.ends_with("… node3 has not delivered x = 1")
+        guide.ends_with("… node2, node3 have not delivered x = 1")
         guide.log(*(guide.delivery(name, "x", "1") for name in NODES[1:]), name="log.jsonl.1")
         guide.ends_with("x is 1  x is 1  x is 1", AGREE)
 
@@ -419,7 +621,7 @@ def test_the_guide_is_silent_until_a_second_has_passed_without_a_write():
         guide.await_reaction()
         guide.deliver("x", "", "1", "1")
         guide.ends_with(AGREE)
-        assert "has not delivered" not in guide.text()
+        assert "not delivered" not in guide.text()
 
 
 def test_the_guide_is_silent_until_the_demo_has_ended():
@@ -430,7 +632,7 @@ def test_the_guide_is_silent_until_the_demo_has_ended():
         guide.deliver("x", "", "1", "1")
         guide.stop("demo")
         guide.ends_with(AGREE)
-        assert "has not delivered" not in guide.text()
+        assert "not delivered" not in guide.text()
 
 
 def test_keys_and_values_stay_text_and_their_cells_differ_where_they_do():
@@ -438,7 +640,7 @@ def test_keys_and_values_stay_text_and_their_cells_differ_where_they_do():
         one, other = ("%s\x1b[2J\n" + "ã" * length + day + "ã" * 20 for day in ("monday", "friday"))
         with played() as guide:
             guide.deliver("é" * 100, [one, other], [one, other], [other, one])
-            guide.ends_with(DIFFER)
+            guide.ends_with("✗ the replicas differ on ééééééé…: same writes, different", "orders")
             rows = guide.last_table().splitlines()
             assert "\x1b" not in guide.text() and max(len(PREFIX + row) for row in rows) <= 80
             for row in rows[1:4]:
@@ -469,7 +671,7 @@ def test_a_post_gets_a_row_for_each_server_before_and_after_a_failover():
         guide.ends_with(
             'server1  primary  deliver #7 ana: "bom dia"',
             'server2  backup  deliver #7 ana: "bom dia"',
-            "server3  backup  has not delivered #7",
+            "server3  backup  has not delivered this post",
         )
         guide.stop("server1")
         guide.elect("server2")
@@ -480,10 +682,44 @@ def test_a_post_gets_a_row_for_each_server_before_and_after_a_failover():
         guide.ends_with("server1  (down)", *others)
 
         guide.start("server1")
-        guide.post(8, [1], value="yesterday")
-        guide.post(9, [1], command_type="message", key="bia", epoch=2)
+        guide.post(8, [1], is_replay=True, value="yesterday")
+        guide.post(9, [1], is_replay=True, command_type="message", key="bia", epoch=2)
         guide.ends_with(f"server1  backup  {private}", *others)
         assert "bia" not in guide.text() and "yesterday" not in guide.text()
+
+
+def test_in_a_split_brain_the_old_primarys_post_gets_a_table_and_so_does_its_loss():
+    lacking = "has not delivered this post"
+    new, old = 'deliver #7 ana: "new"', '#7 ana: "old"'
+    with played(CHAT) as guide:
+        guide.elect("server2")
+        guide.ends_with("docker start chat_server2")
+        guide.post(7, [2, 3], value="new", epoch=2)
+        guide.ends_with(f"server1  primary  {lacking}", f"server2  primary  {new}", f"server3  backup  {new}")
+        guide.post(7, [1], value="old")
+        others = f"server2  primary  {lacking}", f"server3  backup  {lacking}"
+        guide.ends_with(f"server1  primary  deliver {old}", *others)
+
+        cut = {"node": "server1", "event": "recover", "reason": "forget", "seq": 6}
+        guide.log({"node": "server1", "event": "step_down"}, cut)
+        guide.ends_with(f"server1  backup  set aside {old}", *others)
+        guide.post(7, [1], is_replay=True, value="new", epoch=2)
+        guide.ends_with(f"server1  backup  {new}", f"server2  primary  {new}", f"server3  backup  {new}")
+
+
+def test_the_table_and_the_next_step_come_again_after_the_lines_about_clocks():
+    def counts():
+        return guide.text().count("server3  backup"), guide.text().count("docker stop chat_server1")
+
+    clock_round = {"node": "server1", "event": "clock", "state": "round"}
+    with played(CHAT) as guide:
+        guide.post(7, [1, 2, 3], value="oi")
+        wait_until(lambda: counts() == (1, 1), guide.text)
+        guide.log(clock_round | {"level": "debug"})
+        guide.await_reaction()
+        assert counts() == (1, 1)
+        guide.log(clock_round)
+        wait_until(lambda: counts() == (2, 2), guide.text)
 
 
 def test_bots_and_the_posts_of_an_earlier_start_get_no_table():
@@ -555,7 +791,7 @@ def test_the_guide_names_a_member_that_has_exited():
         nodes = group.start_many(2)
         wait_until(lambda: len(folder.events("start")) == 2, "both nodes in the group's log")
         nodes[1].kill()
-        guide.ends_with("docker compose up")
+        guide.ends_with("Fix the cause, press Ctrl-C, and repeat your up command.")
         assert guide.text().startswith("Exited: node2.\n")
 
 
