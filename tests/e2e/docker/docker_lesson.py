@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`make parteN && docker compose up`, and then the demo: in a fresh clone, in each folder, at 80 x 24.
+"""`make parteN && docker compose up`, the demo and the guide's steps: in a fresh clone, in each folder, at 80 x 24.
 
 Prints TAP. `make test-docker` runs it; FOLDERS=parte1,paxos selects folders.
 It is skipped without Docker and Compose v2.
@@ -27,6 +27,7 @@ from containers import (
     state,
 )
 from host_shell import Shell
+from teacher import ENGLISH, Teacher
 
 # For each folder: a container's name, a node for the prompt, and how often the demo runs.
 FOLDERS = {
@@ -240,11 +241,20 @@ def guide_stays_last(composition, up):
     return is_healthy and up.text().endswith(" cat steps")
 
 
+def current_steps(composition):
+    """The commands of the guide, after the demos have changed the leader."""
+    steps = composition.compose("exec", "-T", "guide", "cat", "steps")[1]
+    return re.findall(r"^  (\S.*)", steps, re.M)
+
+
 def use_folder(composition):
     name = composition.folder.name.split("-")[0]
     container = composition.containers[0]
     line = f"make {name} && docker compose up"
-    with Shell(composition.folder, line) as up:
+    with contextlib.ExitStack() as terminals:
+        teacher = Teacher(composition.folder, ENGLISH, terminals)
+        teacher.start(line)
+        up = teacher.up
         commands = up.guides_tools()
         if name == "paxos":  # its guide writes with curl, and only its README names the prompt
             commands.insert(1, "docker compose run --rm prompt")
@@ -270,7 +280,9 @@ def use_folder(composition):
             wanted = 1 if name in ("parte1", "parte2") else 0
             check(f"{name}: {commands[2]} exits with {wanted}", shell.ends() == wanted, shell.text())
         saved_log_is_judged(composition, name)
+        teacher.follow(current_steps(composition))
         stops(up, name, container)
+        teacher.start_for_a_projector("docker compose")
 
     if name == "parte3":
         with Shell(composition.folder, "docker compose up") as up:
