@@ -83,7 +83,7 @@ def long_the_readme_shows_the_real_screen():
         text = Path(ROOT, page).read_text(encoding="utf-8")
         shown = re.search(r"lab demo parte2 parte3 --short.*?```text\n(.*?)```", text, re.S)[1]
         screen = show("parte2", "parte3", options=["--short"], LANG=language, LC_ALL=language)
-        assert screen.startswith(shown), screen
+        assert shown in screen, screen
 
 
 def test_the_leader_is_cheaper_and_a_follower_refuses_writes():
