@@ -13,6 +13,8 @@
 #include "lab/logs/log_record.h"
 #include "lab/report/columns.h"
 
+enum { POST_OF_NEWEST_EPOCH, POST_OF_OLDER_EPOCH, POSTS_FOLLOWED };
+
 enum post_state { POST_MISSING, POST_DELIVERED, POST_SET_ASIDE };
 
 struct watched_post {
@@ -37,7 +39,7 @@ struct post_table {
     } servers[COLUMN_ROWS_MAX];
     size_t server_count;
 
-    struct watched_post newest, of_old_epoch;
+    struct watched_post posts[POSTS_FOLLOWED];
 };
 
 /* Adds a server, if there is room for it. `name` must outlive the table. */

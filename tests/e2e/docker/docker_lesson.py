@@ -1,5 +1,7 @@
 #!/usr/bin/python3
-"""`make parteN && docker compose up`, the demo and the guide's steps: in a fresh clone, in each folder, at 80 x 24.
+"""`make parteN && docker compose up`, the demo and the guide's steps, in each folder of a fresh clone.
+
+The terminals have 80 x 24.
 
 Prints TAP. `make test-docker` runs it; FOLDERS=parte1,paxos selects folders.
 It is skipped without Docker and Compose v2.
