@@ -4,10 +4,11 @@
 import json
 import os
 import re
+import subprocess
 import sys
 from pathlib import Path
 
-from ordem import ROOT, expect_usage_error, lab, scratch_folder
+from ordem import ROOT, Skip, expect_usage_error, lab, program, scratch_folder, succeeds, wait_until
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from short_edits import SOURCES, edited_copy, short
@@ -281,6 +282,7 @@ def run_parte1(*replacements):
 def test_a_crash_gets_its_line_or_the_command_that_finds_it():
     status, said = run_parte1((DELIVER, "command->child = (cJSON *)8;"))
     assert status == 2 and "crashed (signal 11)" in said and "mine.c:" not in said and SANITIZER in said, said
+    assert "cJSON_Duplicate" not in said, said
 
     _, said = run_parte1((DELIVER, "*(volatile int *)command->prev = 1;"))
     assert re.search(r"crashed \(signal 11\): mine.c:\d+: receive\(\)$", said), said
@@ -293,6 +295,66 @@ def test_a_main_that_reads_the_keyboard_gets_its_line():
 
     status, said = run_parte1((JOIN, "uv_sleep(500);" + JOIN))
     assert "hangs" not in said, said
+
+
+def test_a_member_that_fails_on_a_full_disk_gets_that_fact():
+    fills_disk = 'FILE *file = fopen("filler", "w"); while (fputc(0, file) != EOF) {}'
+    headers = 'multicast.h"', 'multicast.h"\n#include <stdio.h>'
+    with scratch_folder() as folder, scratch_folder() as disk:
+        if not succeeds("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", disk):
+            raise Skip("no right to mount a file system")
+        try:
+            for before in "", fills_disk:
+                rule = edited_copy(folder, "parte1", headers, (JOIN, before + 'die("a", "b");' + JOIN))
+                status, _, err = short("run", disk, "parte1", "--rule", rule, "--nodes", "1")
+                assert status == 2 and "node1 has exited (status 1)" in err, err
+                assert ("no disk space left" in err) == (before == fills_disk), err
+        finally:
+            subprocess.run(["umount", disk], check=True)
+
+
+HEADERS = (
+    'multicast.h"',
+    'multicast.h"\n#include <pthread.h>\n#include <stdlib.h>\n#include <sys/prctl.h>\n#include <unistd.h>',
+)
+READER_NOTICE = "node1 is not ready yet, and its main thread reads the keyboard"
+
+FORK = "if (fork() == 0) { prctl(PR_SET_PDEATHSIG, SIGKILL); network(NULL); }"
+
+# The second thread, or process, starts the node once the test has seen the notice, and has created GATE.
+NETWORK = """
+static void *network(void *unused)
+{
+    while (access(getenv("GATE"), F_OK) != 0) {
+        uv_sleep(10);
+    }
+    multicast_join(receive);
+    exit(node_run());
+    return unused;
+}
+
+int main("""
+
+
+def test_a_main_that_reads_the_keyboard_lives_while_another_thread_can_go_on():
+    starts = "pthread_t thread; pthread_create(&thread, NULL, network, NULL);", FORK
+    for start in starts:
+        main_reads = start + "for (char key; read(0, &key, 1) > 0;) {}"
+        with scratch_folder() as folder:
+            rule = edited_copy(folder, "parte1", HEADERS, (JOIN, main_reads), ("\nint main(", NETWORK))
+            gate, screen = Path(folder, "gate"), Path(folder, "screen")
+            command = "play", "parte1", "--short", "--rule", rule, "--nodes", "1", "--out", f"{folder}/out"
+            with open(screen, "w") as output, subprocess.Popen(
+                [program("lab"), *command],
+                stdin=subprocess.PIPE,
+                stdout=output,
+                stderr=output,
+                env=os.environ | {"GATE": str(gate)},
+            ):
+                wait_until(lambda: READER_NOTICE in screen.read_text(), screen.read_text)
+                gate.touch()
+                wait_until(lambda: "is running" in screen.read_text(), screen.read_text)
+            assert "hangs" not in screen.read_text(), screen.read_text()
 
 
 def long_a_demo_that_fails_says_why():
