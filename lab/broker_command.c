@@ -9,6 +9,7 @@
  *     folder        names the folder with rabbitmqctl       folder PATH
  *     anything else                                         error SENTENCE */
 #include "common/base/words.h"
+#include "common/system/path.h"
 #include "lab/options/options.h"
 #include "lab/run/run_host.h"
 
@@ -159,6 +160,17 @@ static unsigned claim_default_port(void)
     return DEFAULT_PORT;
 }
 
+/* The machine's own rabbitmqctl knows neither this broker's port nor its cookie. */
+static void suggest_rabbitmqctl(const struct rabbitmq *broker)
+{
+    struct buffer program = {0};
+
+    argument_quote(PATH_OF("%s/rabbitmqctl", broker->scratch), &program);
+    fprintf(stderr, _("This broker has its own rabbitmqctl. In another terminal:\n  %s list_queues\n"),
+            buffer_string(&program));
+    buffer_free(&program);
+}
+
 /* `address` is the value of --host, or NULL. */
 static void announce(const struct run_host *host, const char *address)
 {
@@ -174,6 +186,7 @@ static void announce(const struct run_host *host, const char *address)
         fputs(is_default ? _("Nodes on this machine use this URL by default.\n")
                          : _("This URL is not the nodes' default: export it in each terminal.\n"),
               stderr);
+        suggest_rabbitmqctl(&host->broker);
         fputs(_("RabbitMQ runs until Ctrl-C.\n"
                 "Commands: kill [N], start [N], pause [N], resume [N], folder\n"),
               stderr);

@@ -39,6 +39,7 @@ from replica_group import (
     wait_for_more_writes,
 )
 from tap import main
+from terminal import Terminal
 
 DURABLE = pika.BasicProperties(delivery_mode=2)
 USER = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
@@ -129,6 +130,20 @@ def test_the_broker_listens_only_on_loopback_and_starts_empty():
     assert addresses == [f"0100007F:{broker.port:04X}"], addresses
     assert os.path.dirname(broker.folder) == os.path.join(os.path.realpath(user_folder()), UNUSUAL)
     assert os.stat(broker.folder).st_uid == USER.get("user", os.getuid())
+
+
+def test_the_screen_has_a_rabbitmqctl_that_works():
+    with scratch_folder() as folder:
+        temporary = Path(folder, UNUSUAL)
+        temporary.mkdir()
+        with Terminal(80, 24, program("lab"), "broker", "--port", "0", TMPDIR=str(temporary)) as terminal:
+            wait_until(lambda: "Commands:" in "\n".join(terminal.all()), terminal.all)
+            url, command = (next(line for line in terminal.all() if word in line) for word in ("=", "list_"))
+            publish(url.removeprefix("AMQP_URL="), "seen", "a")
+            done = subprocess.run(command, shell=True, capture_output=True, text=True, timeout=LIMIT)
+            assert done.returncode == 0 and "seen" in done.stdout, done
+            terminal.tmux("send-keys", "C-c")
+            terminal.wait()
 
 
 def test_durable_messages_and_acknowledged_writes_survive_a_killed_broker():
