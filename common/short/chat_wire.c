@@ -372,10 +372,14 @@ static int get_option(void *socket, int option)
 /* Simplified: all processes run on one machine, at fixed ports. */
 static void *open_socket(int type, int port, int bind_or_connect(void *socket, const char *address))
 {
+    static const char *const ignored[] = {"BROKER",       "PROXY",        "REFERENCE",    "SERVERS",
+                                          "BIND_HOST",    "CLIENTS_PORT", "SERVERS_PORT", "SERVER_PORT",
+                                          "COORDINATION", "QUORUM",       "ACCOUNTS",     NULL};
     static void *context; /* it owns the thread in which ZeroMQ reads and writes */
     char address[32];
 
     if (context == NULL) {
+        setting_warn_of_ignored(ignored);
         context = zmq_ctx_new();
     }
     void *socket = zmq_socket(context, type);

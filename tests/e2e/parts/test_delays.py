@@ -2,6 +2,7 @@
 """Tests LAG_MS and long values of NET_DELAY_MS: a delay must show each part's rule, and not its recovery."""
 
 import itertools
+import re
 import sys
 
 from ordem import lab, program, scratch_folder
@@ -76,6 +77,20 @@ def test_a_program_that_ignores_a_delay_says_so():
     with Group("paxos") as group:
         acceptor = group.add("1", [program("paxos"), "acceptor"], LAG_MS="3000")
         acceptor.wait_for_text("LAG_MS has no effect")
+
+
+def test_a_short_program_names_only_the_ignored_settings_of_its_own_full_program():
+    settings = {
+        "NET_LOSS": "0.1",
+        "ROLE": "leader",
+        "UPDATES_EXCHANGE": "mine",
+        "PROXY": "of another program",
+    }
+    with Group("parte4") as group:
+        for role, ignored in ("leader", set()), ("follower", {"ROLE"}):
+            screen = group.short(role, role, **settings).screen()
+            named = set(re.findall(r"(\w+) has no effect", screen))
+            assert named == ignored | {"NET_LOSS", "UPDATES_EXCHANGE"}, screen
 
 
 def test_the_lab_does_not_pass_a_lag_on():
