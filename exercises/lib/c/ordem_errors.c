@@ -164,10 +164,9 @@ static void on_signal(int signal)
     case SIGTERM: /* the lab has waited too long */
         ordem_end_host(json("['stuck',%s]", ordem_where()));
     case SIGFPE:
-#ifdef __aarch64__
-    case SIGTRAP: /* this processor divides by zero, so the lab lets the compiler add a check */
-#endif
         ordem_fail("division by zero", "divisão por zero");
+    case SIGTRAP: /* arm64 divides by zero without a fault, so the lab lets the compiler add a trap */
+        ordem_fail("division by zero, or another trap", "divisão por zero, ou outro trap");
     case SIGABRT:
         ordem_fail("the program aborts: a failed assert, or damaged memory",
                    "o programa abortou: um assert falhou, ou a memória foi corrompida");

@@ -67,6 +67,16 @@ def long_a_division_by_zero_ends_a_program_on_arm64():
             assert (status != 0) == has_crashed == (divisor == 0), (source, divisor, output)
 
 
+def long_a_trap_in_a_node_is_not_called_a_division_by_zero_alone():
+    if not HAS_COURSE:
+        raise Skip("the course is not there")
+    source, exercise, function = NODE_OF_EXERCISE
+    with copied_repository() as folder:
+        name = write_with(folder, source, function, "int raise(int); raise(5);")  # SIGTRAP
+        status, output = type_in(folder, f"build/lab try {exercise} {name}", XDG_CACHE_HOME=folder)
+        assert status == 1 and "or another trap" in " ".join(output.split()), output
+
+
 def commands_with_failures(folder: str) -> Iterator[str]:
     """Yields commands for each simulation. Only a failing run shows its steps, so the rules have bugs."""
     for path in EDITS.keys() - {READER}:
@@ -132,6 +142,17 @@ def test_the_settings_for_editors_find_the_headers_of_a_students_files():
     (vs_code,) = json.loads(source_of(".vscode/c_cpp_properties.json"))["configurations"]
     folders = [os.path.normpath(path.replace("${workspaceFolder}", ".")) for path in vs_code["includePath"]]
     assert [f"-I{folder}" for folder in folders] == [flag for flag in flags if flag.startswith("-I")]
+
+
+def test_clangd_marks_no_error_in_a_program_that_compiles():
+    if shutil.which("clangd") is None:
+        raise Skip("clangd is not installed")
+    with copied_repository() as folder:
+        Path(folder, "compile_commands.json").unlink(missing_ok=True)
+        unbraced = write_with(folder, "parte1-multicast/short.c", "submit", "if (command == NULL) return;")
+        for name in unbraced, "common/net/http/http_server.c":
+            status, output = type_in(folder, f"clangd --check={name} --check-lines=1")
+            assert status == 0, output
 
 
 # No sanitizer: these tests build the ordinary programs.
