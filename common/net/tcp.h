@@ -79,6 +79,17 @@ struct tcp_hub {
     struct closing handles;
 };
 
+/* A connection passes through these states, from top to bottom, and may skip any but the last. It is open
+ * while `connecting`, `lingering` and `closing` are all false.
+ *
+ *     connecting   only at a client, from tcp_connect until on_open; the hub collects no output
+ *     open         the hub reads, and collects output. Two flags belong to this state, also together:
+ *                    `writing`  the hub collects no more until libuv has sent `unsent`
+ *                    `ended`    on_end has returned true; the hub reads no more, and the flag stays
+ *     lingering    only at a server, after is_done, unless `ended`: writing is shut down, and the hub drops
+ *                  all input until the client closes, or for a second or two
+ *     closing      from tcp_lose until the hub frees the connection. It overrides the other flags, which may
+ *                  still be set */
 struct tcp_connection {
     uv_tcp_t handle;
     struct tcp_hub *hub;

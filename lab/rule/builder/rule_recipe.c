@@ -217,10 +217,13 @@ static int copy_project(struct project *project, char place[PATH_MAX])
 {
     const char *path = project->build->path;
     char *source = utf8_from_file(path);
+    char package[NAME_MAX];
 
-    read_package(source != NULL ? source : "", project->library_package);
-    place_of(project->library_package, path, place);
-    find_root(path_folder(project->home, path), project->library_package, project->root);
+    read_package(source != NULL ? source : "", package);
+    place_of(package, path, place);
+    find_root(path_folder(project->home, path), package, project->root);
+    /* This is the default. copy_neighbour replaces it if it finds the user's Ordem.java in a package. */
+    text_copy(project->library_package, sizeof project->library_package, text_of(package));
     copy_folder(project, project->home);
     copy_named_packages(project, source != NULL ? source : "");
     arguments_free(&project->folders);
