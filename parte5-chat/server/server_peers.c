@@ -306,10 +306,9 @@ static void hear_peer(struct server *server, const struct text *frames, size_t c
     }
     /* A sender keeps the last address of a dead server, and Docker may give that address to this one. */
     if (code == 0 && message->to_rank != NO_SERVER && message->to_rank != server->self) {
-        code = error_set(
-            &error, ERROR_FIELD_VALUE,
-            "the message is for rank %d, but this server has rank %u: if that lasts, check its NODE_ID",
-            (int)message->to_rank, server->self);
+        code = error_set(&error, ERROR_FIELD_VALUE,
+                         "the message is for rank %d, but this server has rank %u, by its NODE_ID=%s",
+                         (int)message->to_rank, server->self, server->process.id);
     }
     if (code == 0 && message->chat_id.length > 0 &&
         identity_differs(message->chat_id, identity_of(&server->chat))) {

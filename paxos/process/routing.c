@@ -251,8 +251,8 @@ static const char *guess_mistake(struct text body)
         return "the body is empty";
     }
     if (body.bytes[0] == '\'' || (body.bytes[0] == '{' && !text_contains(body, text_of("\"")))) {
-        return "JSON needs double quotes, and Windows shells remove them: save the body in a file, and "
-               "send it with curl.exe -d '@FILE'";
+        return "JSON needs double quotes: put the body in single quotes. On Windows, save it in a file, and "
+               "send that with curl.exe -d '@FILE'";
     }
     bool is_form = body.bytes[0] != '{' && text_contains(body, text_of("="));
     return is_form ? "the body is a form, and must be JSON" : NULL;
@@ -350,7 +350,8 @@ static bool is_barred_by_quarantine(const struct paxos_process *process, const s
 }
 
 /* A member calls another at its address in the role's list, and the Host header repeats that address. If it
- * is at another position than NODE_ID, this process has another member's id. */
+ * is at another position than NODE_ID, either this process has another member's id, or the caller has
+ * resolved the name before two members swapped their IP addresses. The request does not show which. */
 static void check_own_id(struct paxos_process *process, const struct http_request *asked)
 {
     enum peer_role role = peers_find_role(process->role->name);
@@ -363,10 +364,10 @@ static void check_own_id(struct paxos_process *process, const struct http_reques
         const char *address = group->items[i].client.target.authority;
         if (i != process->id && text_is(asked->host, address) && cluster_id_is_sent(asked->headers)) {
             log_condition_say(&process->log, &process->wrong_id, LOG_WARNING, "fault",
-                              "NODE_ID=%u belongs to the member at %s: this one is at %s, position %u in %s, "
-                              "so set NODE_ID=%u",
-                              process->id, group->items[process->id].client.target.authority, address, i,
-                              peer_role_variables[role], i);
+                              "a request for %s, position %u in %s, has reached this member, whose "
+                              "NODE_ID=%u stands for %s",
+                              address, i, peer_role_variables[role], process->id,
+                              group->items[process->id].client.target.authority);
         }
     }
 }

@@ -22,10 +22,10 @@ def test_a_member_with_the_id_of_another_says_so_once():
             cluster.write("x", 2)
 
             expected = (
-                f"NODE_ID=1 belongs to the member at {first.address}: "
-                f"this one is at {copy.address}, position 2 in {role.upper()}S, so set NODE_ID=2"
+                f"a request for {copy.address}, position 2 in {role.upper()}S, has reached this member, "
+                f"whose NODE_ID=1 stands for {first.address}"
             )
-            assert warnings_of(copy, "belongs to the member") == [expected], copy.screen()
+            assert warnings_of(copy, "has reached this member") == [expected], copy.screen()
 
 
 def long_a_leader_with_the_same_id_is_not_taken_for_a_firewall():
