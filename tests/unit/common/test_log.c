@@ -281,23 +281,34 @@ static void a_pipe_gets_every_key_under_its_logged_name(void **state)
                         "recover promised=130 epoch=130 term=2/server2");
 }
 
-static void a_terminal_shortens_the_value_and_keeps_the_place_in_the_order(void **state)
+static void a_terminal_drops_the_bookkeeping_before_it_cuts_the_value(void **state)
 {
     (void)state;
 
     assert_string_equal(short_form("deliver", COMMAND("SET", "nome", "olá mundo", "\"ordem_local\":7")),
                         "deliver SET nome = \"olá mundo\" from=node1 ordem_local=7");
     assert_string_equal(short_form("deliver", COMMAND("SET", "nome", "Maria da Silva", "\"ordem_local\":7")),
-                        "deliver SET nome = \"Maria… from=node1 ordem_local=7 id=5f1d");
+                        "deliver SET nome = \"Maria da Silva\" from=node1 id=5f1d");
     assert_string_equal(short_form("deliver", COMMAND("SET", "endereço_de_entrega", "Avenida São João, 1500",
                                                       "\"ordem_local\":1234")),
-                        "deliver SET endereço… = \"Avenida… ordem_local=1234 id=5f1d");
+                        "deliver SET endereço_de_ent… = \"Avenida São Jo… from=node1");
     assert_string_equal(short_form("deliver", COMMAND("SET", "x", "Avenida São João, 1500",
                                                       "\"seq\":7,\"ordem_local\":7")),
-                        "deliver SET x = \"Avenida Sã… from=node1 seq=7 ordem_local=7");
+                        "deliver SET x = \"Avenida São João, 1500\" from=node1 seq=7");
     assert_string_equal(short_form("deliver", COMMAND("publish", "sala", "não é só isso, é muito mais",
                                                       "\"ordem_local\":3,\"seq\":4,\"term\":\"1/server1\"")),
                         "deliver publish sala = \"não é só isso, é … from=node1 seq=4");
+}
+
+static void a_cut_value_keeps_its_sender_and_if_there_is_room_its_id(void **state)
+{
+    (void)state;
+    const char *fields = COMMAND("SET", "x", "a greeting that is too long for any line", "\"ordem_local\":1");
+
+    assert_string_equal(short_form("deliver", fields),
+                        "deliver SET x = \"a greeting that is too… from=node1 id=5f1d");
+    assert_string_equal(styled_form((struct log_short_style){64, .at_terminal = true}, "deliver", fields),
+                        "deliver SET x = \"a greeting tha… from=node1");
 }
 
 static void a_digest_tells_uuids_apart_that_begin_or_end_alike(void **state)
@@ -372,8 +383,7 @@ static void a_short_line_fits_behind_the_prefix_of_compose_but_a_pipe_keeps_its_
 
     (void)state;
     assert_non_null(mkdtemp(folder));
-    assert_string_equal(members_delivery(&unit, folder),
-                        "deliver SET x = \"1\" seq=1 epoch=1 ordem_local=1\n");
+    assert_string_equal(members_delivery(&unit, folder), "deliver SET x = \"1\" from=leader seq=1 epoch=1\n");
     unit_log_close(&unit);
     assert_string_equal(members_delivery(&unit, NULL),
                         "follower1 deliver SET x = \"1\" sender_id=leader seq=1 epoch=1 ordem_local=1\n");
@@ -386,7 +396,8 @@ static void a_short_line_fits_behind_the_prefix_of_compose_but_a_pipe_keeps_its_
 UNIT_MAIN(cmocka_unit_test(a_short_line_fits_behind_the_prefix_of_compose_but_a_pipe_keeps_its_keys),
           cmocka_unit_test(the_short_form_has_one_name_for_a_command_a_ballot_and_a_term),
           cmocka_unit_test(a_pipe_gets_every_key_under_its_logged_name),
-          cmocka_unit_test(a_terminal_shortens_the_value_and_keeps_the_place_in_the_order),
+          cmocka_unit_test(a_terminal_drops_the_bookkeeping_before_it_cuts_the_value),
+          cmocka_unit_test(a_cut_value_keeps_its_sender_and_if_there_is_room_its_id),
           cmocka_unit_test(a_digest_tells_uuids_apart_that_begin_or_end_alike),
           cmocka_unit_test(only_a_terminal_shows_the_steps_of_a_write_by_default),
           cmocka_unit_test(a_line_of_json_has_its_fields_in_the_order_of_the_calls),
