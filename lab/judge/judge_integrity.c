@@ -22,7 +22,9 @@ static void explain_duplicate(struct verdict *verdict, uint32_t first, uint32_t 
     }
 }
 
-/* A command in the installed state counts as delivered. */
+/* A command in the installed state counts as delivered. A repeat without an id may be another command with
+ * the same content, so this also sets `ambiguous` and `repeats_content`. The later check of convergence reads
+ * the first, and apply_doubts in judge.c reads both. */
 static void find_duplicates(struct judging *judging, const struct incarnation *incarnation,
                             struct verdict *verdict)
 {

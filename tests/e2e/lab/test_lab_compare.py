@@ -98,7 +98,7 @@ def test_incomplete_or_damaged_logs_get_no_verdict():
         logs = good_logs(folder)
         assert lab("compare", logs[0])[0] == 2  # one node: nothing to compare
         status, out, _ = lab("compare", logs[1], logs[2])
-        assert status == 2 and "the log of the sender node1 is not among the files" in out
+        assert status == 2 and "no send line by node1" in out and "is not among the files" in out, out
 
         lines = Path(logs[1]).read_text(encoding="utf-8").splitlines(keepends=True)
         cut = [i for i, line in enumerate(lines) if '"deliver"' in line][10]

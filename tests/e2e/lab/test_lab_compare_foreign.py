@@ -285,8 +285,30 @@ def with_pattern(old, new, text=LOG):
 def test_no_violation_rests_on_an_unknown_group():
     for old, new, name in ("<node>", "<host>", "host"), (EVENT, r"(?<action>\w+)", "action"):
         status, out, err = with_pattern(old, new)
-        assert status == 2 and out == "" and "no verdict" in err, (name, out, err)
+        assert status == 2 and "✗" not in out and "an ignored group" in out, (name, out, err)
         assert re.search(f'"{name}". It can use: .*node.* send ', err), err
+
+
+def test_a_doubt_about_a_duplicate_leaves_the_other_verdicts():
+    """The second line of n2 may be a repeated delivery, or another event. Either way, x ends as 2."""
+    lines = "pool-1 n1 a1 x=1", "pool-1 n2 a1 x=1", "pool-2 n2 a1 x=1", "pool-1 n1 a2 x=2", "pool-2 n2 a2 x=2"
+    text = "".join(f"10:00:0{second} {line}\n" for second, line in enumerate(lines))
+    pattern = r"(?<time>\S+) (?<thread>\S+) (?<node>\w+) (?<uuid>\w+) (?<key>\w+)=(?<value>.*)"
+
+    def judge(text):
+        status, out, _ = compare({"run.log": text}, "--lines", pattern, "--expect", "convergence", "--json")
+        verdicts = json.loads(out)["verdicts"]
+        return status, [verdicts[name]["outcome"] for name in ("no_duplicates", "total_order", "convergence")]
+
+    assert judge(text) == (0, ["unknown", "unknown", "holds"])
+    assert judge(text + "10:00:09 pool-3 n2 a1 x=1\n") == (2, 3 * ["unknown"])  # this line decides x
+
+
+def test_a_pattern_without_the_group_send_gets_that_as_a_fact():
+    status, out, _ = with_pattern(EVENT, "delivers")
+    said = " ".join(out.split())
+    assert status == 2 and "no send line at all" in said and said.count("no group send") == 1, out
+    assert "send line" not in with_pattern("", "")[1].lower()
 
 
 def test_an_unknown_group_is_named_and_changes_no_verdict():
