@@ -54,9 +54,19 @@ static bool is_in(const struct screen *screen, struct screen_span span, struct t
     return line.bytes >= screen->draft + span.start && line.bytes < screen->draft + span.end;
 }
 
-/* Replaces `out` by the draft without the omissions. Returns the number of its rows. */
+static const char *notice_of(struct omissions omitted)
+{
+    if (omitted.steps > 0) {
+        return _("    (the first lines are left out; to see all, add | cat or enlarge the window)\n");
+    }
+    return _("  (there is more; to see it, add | cat or enlarge the window)\n");
+}
+
+/* Replaces `out` by the draft without the omissions. A notice takes the place of the first omitted line.
+ * Returns the number of rows. */
 static size_t shorten(const struct screen *screen, struct omissions omitted, struct buffer *out)
 {
+    bool has_notice = false;
     size_t step = 0;
     size_t rows = 0;
 
@@ -68,9 +78,10 @@ static size_t shorten(const struct screen *screen, struct omissions omitted, str
 
         step += is_step;
         bool is_omitted =
-            is_step ? step < omitted.steps : omitted.details && is_in(screen, screen->details, line);
-        if (is_step && step == omitted.steps) {
-            buffer_add_format(out, _("    (the first %zu lines are left out)\n"), step);
+            is_step ? step <= omitted.steps : omitted.details && is_in(screen, screen->details, line);
+        if (is_omitted && !has_notice) {
+            buffer_add_string(out, notice_of(omitted));
+            has_notice = true;
             rows++;
         } else if (width == 0 && omitted.empty_lines) {
             buffer_add_text(out, line); /* its colour */
@@ -83,11 +94,11 @@ static size_t shorten(const struct screen *screen, struct omissions omitted, str
     return rows;
 }
 
-static size_t count_steps(const struct screen *screen)
+static size_t count_lines(const struct screen *screen, struct screen_span span)
 {
     size_t count = 0;
 
-    for (size_t at = screen->steps.start; at < screen->steps.end; at++) {
+    for (size_t at = span.start; at < span.end; at++) {
         count += screen->draft[at] == '\n';
     }
     return count;
@@ -102,12 +113,16 @@ void screen_close(struct screen *screen)
         return;
     }
     fclose(screen->out);
+    const size_t steps = count_lines(screen, screen->steps);
+    /* A single line would only make room for the notice. */
+    const bool saves_rows = count_lines(screen, screen->details) > 1 || steps > STEPS_MIN;
+
     while (shorten(screen, omitted, &text) > screen->rows) {
         if (!omitted.empty_lines) {
             omitted.empty_lines = true;
-        } else if (!omitted.details) {
+        } else if (!omitted.details && saves_rows) {
             omitted.details = true;
-        } else if (omitted.steps + STEPS_MIN < count_steps(screen)) {
+        } else if (omitted.steps + STEPS_MIN < steps) {
             omitted.steps++;
         } else {
             break;

@@ -1,6 +1,6 @@
 /* An answer that should fit on one screen. Its owner prints it into `out`, and marks what may be left out. At
  * a terminal that is too small for it, screen_close leaves out, until it fits: the empty lines, the details,
- * and the first steps. A pipe gets everything at once. */
+ * and the first steps. One line then says how to see them: a pipe gets everything at once. */
 #ifndef ORDEM_SCREEN_H
 #define ORDEM_SCREEN_H
 

@@ -39,6 +39,14 @@ def long_the_chat_keeps_its_verdict_and_the_end_of_its_run():
 
 
 # No sanitizer: the simulation is a plain build
+def long_a_screen_without_the_further_commands_says_how_to_see_them():
+    lab("try", "parte1")
+    for height, is_whole in (24, False), (50, True):
+        screen = "\n".join(rows_of(["parte1"], height))
+        assert ("As a diagram" in screen) == is_whole and ("add | cat" in screen) != is_whole, screen
+
+
+# No sanitizer: the simulation is a plain build
 def long_each_full_program_fits():
     for part in PARTS:
         check_fits(part)
