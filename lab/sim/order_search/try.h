@@ -9,13 +9,14 @@
 #include "common/json/document.h"
 #include "lab/judge/judge.h"
 
-#define TRY_COPY_VARIABLE   "ORDEM_RULE_COPY" /* the folder of rule_copy.h; unset without one */
-#define TRY_LAB_VARIABLE    "ORDEM_LAB"       /* the lab that started this program, as the user typed it */
-#define TRY_FILE_VARIABLE   "ORDEM_RULE_FILE" /* the full path of a rule in C; unset for other languages */
-#define TRY_EXPECT_VARIABLE "ORDEM_EXPECT"    /* the value of --expect */
-#define TRY_RUNS_VARIABLE   "TRY_RUNS"        /* the number of random runs */
-#define TRY_LIMITS_VARIABLE "TRY_LIMITS"      /* if set, all random runs have the faults TRY_LIMITS */
-#define TRY_AGAIN_OPTION    "--again="
+#define TRY_COPY_VARIABLE     "ORDEM_RULE_COPY" /* the folder of rule_copy.h; unset without one */
+#define TRY_LAB_VARIABLE      "ORDEM_LAB"       /* the lab that started this program, as the user typed it */
+#define TRY_FILE_VARIABLE     "ORDEM_RULE_FILE" /* the full path of a rule in C; unset for other languages */
+#define TRY_EXPECT_VARIABLE   "ORDEM_EXPECT"    /* the value of --expect */
+#define TRY_UNEDITED_VARIABLE "ORDEM_UNEDITED"  /* set if the short program is the one that Ordem ships */
+#define TRY_RUNS_VARIABLE     "TRY_RUNS"        /* the number of random runs */
+#define TRY_LIMITS_VARIABLE   "TRY_LIMITS"      /* if set, all random runs have the faults TRY_LIMITS */
+#define TRY_AGAIN_OPTION      "--again="
 
 #define USUAL_RUNS       2000 /* the default of TRY_RUNS */
 #define TRY_COMMANDS_MAX 24

@@ -286,6 +286,19 @@ def test_the_race_tells_causal_from_total_order_in_a_short_program():
     check(["short vector clocks", "short lamport"], in_race)
 
 
+def long_the_search_tells_a_majority_of_acknowledgements_from_all():
+    acks = 'number(acks, command_string(oldest, "message_uuid"))'
+    all_members = f"node_member({acks}) != NULL"
+    for lacks_ack, truth in (
+        (f"{acks} == 0 || node_member(2 * {acks} - 1) != NULL", "✓✓✓✗✗"),  # a majority of any group
+        (f"{acks} < 3", "✓✓✓✓✓"),
+    ):
+        with scratch_folder() as folder:
+            program = Program("parte2", RULES / "short/lamport.c", truth, [(all_members, lacks_ack)])
+            status, out, err = lab("try", *choice(program, folder), TRY_RUNS="2000")
+        assert status == ("✗" in truth) and ("✗ Delivery" in out) == ("✗" in truth), out + err
+
+
 def long_the_textbook_rules():
     check(TEXTBOOK, in_try, in_run_and_compare, in_play)
 

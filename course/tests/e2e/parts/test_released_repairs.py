@@ -28,6 +28,20 @@ def long_a_repair_of_1_7_keeps_its_verdicts_and_its_saved_runs():
         assert old["guarantees"]["restart"].keys() <= new["guarantees"]["restart"].keys(), done
 
 
+# No sanitizer: short programs are linked with the libraries of the plain build.
+def long_a_saved_run_keeps_its_two_nodes_and_does_not_fail_a_program_for_three():
+    with saved_short_runs() as (folder, try_short):
+        start = "node_start(argc, argv, roles);"
+        source = Path(folder, "parte3_hello.c").read_text(encoding="utf-8")
+        for_three = source.replace(start, start + "if (node_member(2) == NULL) { return 7; }")
+        Path(folder, "three.c").write_text(for_three, encoding="utf-8")
+
+        done = try_short("parte3", "three.c", "--again", "catch-up")
+        assert "only two nodes" in done.stdout and "exits with status 7" in done.stdout, done
+        done = try_short("parte3", "three.c", "--level", "catch-up")
+        assert done.returncode == 0, done
+
+
 # No sanitizer: it compiles its own program
 def long_a_repair_of_1_7_lets_a_late_node_catch_up_on_rabbitmq():
     with saved("short", "d6af284f") as folder, Group("parte3") as group:

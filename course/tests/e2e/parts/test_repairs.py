@@ -84,8 +84,9 @@ def test_each_task_has_another_right_repair_and_two_mistakes():
 
 
 def holds(patch, level, **environment):
-    """Returns the lab's verdict on a level."""
+    """Returns the lab's verdict on a level. No run that an earlier search has saved helps."""
     part, _ = task_of(patch)
+    Path(file_clone(), f"build/try-{part}-short-own.found/{level}.steps").unlink(missing_ok=True)
     with scratch_folder() as folder:
         source = Path(folder, "short.c")
         source.write_text(patched(patch))
