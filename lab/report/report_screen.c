@@ -228,6 +228,9 @@ static void print_screen(struct page *page, struct layout layout)
     }
     print_promises(page, layout);
     fwrite(layout.footer.bytes, 1, layout.footer.length, page->out);
+    if (brevity > SHOW_EVERYTHING && !text_contains(layout.footer, text_of(" --all"))) {
+        fputs(_("  Add --all for every counterexample and warning.\n"), page->out);
+    }
 }
 
 /* Counts the rows of a draft, including those of lines that the terminal wraps. */

@@ -76,6 +76,16 @@ def test_many_violations_and_warnings_fit_on_one_screen():
                 expect_one_screen(at_terminal("compare", logs, language=language), logs, language)
 
 
+def test_a_shortened_screen_with_advice_says_how_to_see_the_rest():
+    with scratch_folder() as folder:
+        lab("run", "parte1", "--race", "--ops", "1", "--out", folder)
+        logs = sorted(Path(folder).glob("node*.jsonl"))
+        logs[-1].write_text("".join(logs[-1].read_text().splitlines(True)[:-1]))  # as after kill -9
+        rows = at_terminal("compare", *map(str, logs))
+    screen = "\n".join(rows)
+    assert len(rows) < 24 and "--killed" in screen and screen.count("Add --all") == 1, screen
+
+
 def test_a_container_gets_one_screen_before_its_terminal_has_a_size():
     command = [
         "sh",
