@@ -291,7 +291,7 @@ static void a_terminal_drops_the_bookkeeping_before_it_cuts_the_value(void **sta
                         "deliver SET nome = \"Maria da Silva\" from=node1 id=5f1d");
     assert_string_equal(short_form("deliver", COMMAND("SET", "endereço_de_entrega", "Avenida São João, 1500",
                                                       "\"ordem_local\":1234")),
-                        "deliver SET endereço_de_ent… = \"Avenida São Jo… from=node1");
+                        "deliver SET endereço_de… = \"Avenida Sã… from=node1 id=5f1d");
     assert_string_equal(short_form("deliver", COMMAND("SET", "x", "Avenida São João, 1500",
                                                       "\"seq\":7,\"ordem_local\":7")),
                         "deliver SET x = \"Avenida São João, 1500\" from=node1 seq=7");
