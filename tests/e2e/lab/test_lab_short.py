@@ -297,6 +297,14 @@ def test_a_main_that_reads_the_keyboard_gets_its_line():
     assert "hangs" not in said, said
 
 
+def test_zeromqs_own_threads_do_not_keep_a_reading_chat_alive():
+    login = '    ask("login", NULL);'
+    with scratch_folder() as folder:
+        rule = edited_copy(folder, "parte5", (login, 'int count; scanf("%d", &count);' + login))
+        _, out, err = short("play", folder, "parte5", "--rule", rule)
+    assert re.search(r"mine.c:\d+: start_client", out + err) and "keeps waiting" not in err, out + err
+
+
 def test_a_member_that_fails_on_a_full_disk_gets_that_fact():
     fills_disk = 'FILE *file = fopen("filler", "w"); while (fputc(0, file) != EOF) {}'
     headers = 'multicast.h"', 'multicast.h"\n#include <stdio.h>'
