@@ -346,7 +346,7 @@ def test_a_late_replica_is_named_until_it_delivers():
 def test_a_race_gets_its_cross_only_when_two_replicas_have_both_writes():
     with played() as guide:
         guide.deliver("x", "1", "2")
-        guide.ends_with("x is 1  x is 2  x is not set", "… node2, node3 have not delivered x = 1")
+        guide.ends_with("x is 1  x is 2  x is not set", "… node1, node3 have not delivered x = 2")
         guide.deliver("x", "", "1", "1")  # the values are equal, but x = 2 is still on its way
         guide.ends_with("… node1, node3 have not delivered x = 2")
         guide.deliver("x", "2", "", "2")
@@ -488,6 +488,12 @@ def test_a_repeated_delivery_is_not_called_another_order():
         guide.ends_with("x is 2  x is 1  x is 2", DIFFER)
 
 
+def test_of_two_late_replicas_the_one_with_the_stale_value_is_named():
+    with played() as guide:
+        guide.deliver("x", "12", "2", "1")
+        guide.ends_with("x is 2  x is 2  x is 1", "… node3 has not delivered x = 2")
+
+
 def test_a_lost_write_stays_until_a_later_one_replaces_it_everywhere():
     with played() as guide:
         guide.deliver("x", "1", "1")
@@ -513,7 +519,7 @@ def test_the_keys_share_the_rows_and_omitted_steps_get_a_mark():
             "y is 9  y is 9  y is 6",
             MORE_STEPS,
             DIFFER,
-            "… node3 has not delivered y = 7",
+            "… node3 has not delivered y = 9",
         )
 
 
@@ -532,7 +538,7 @@ def test_a_value_that_the_log_does_not_show_gets_its_reason():
         assert "(down)" in guide.last_table()
 
         guide.start("node3")
-        guide.ends_with("x is 2  x is 2  x is not set", "… node3 has not delivered x = 1")
+        guide.ends_with("x is 2  x is 2  x is not set", "… node3 has not delivered x = 2")
         assert "(starts empty)" in guide.last_table()
         guide.log({"node": "node3", "event": "recover", "installed_seq": 2, "keys": 1})
         guide.ends_with("x is 2  x is 2  x: copy up to #2", CANNOT_TELL)
