@@ -70,8 +70,8 @@ class Teacher:
         for value, prompt in enumerate(self.prompts, 1):
             prompt.type(f"SET x {value}")
             self.sees(self.up, "delay_ms=3000")  # the write has left its node
-        row = r"\w+ x = 2 +\w+ x = 1 +\w+ x = 2" if self.diverges else r"(x \w+ 2 *){3}"
-        self.up_ends_with_table(line, "✗" if self.diverges else "✓", row)
+        row = r"x \w+ 2 +x \w+ 1 +x \w+ 2" if self.diverges else r"(x \w+ 2 *){3}"
+        self.up_ends_with_table(line, "✗ .* x: .*," if self.diverges else "✓", row)
         if not self.diverges:
             self.check("the table shows the hold", self.sees(self.up, HOLD), self.up)
         self.check("no ✗ for a replica that is behind", self.diverges or "✗" not in self.up.output(), self.up)

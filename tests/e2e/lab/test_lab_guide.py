@@ -408,6 +408,23 @@ def test_a_discarded_write_is_not_late():
         guide.ends_with("x is 1  x is 1  x is 1", AGREE)
 
 
+def test_the_discard_of_another_form_of_a_write_is_no_divergence():
+    """node1 numbers the writes, and the other nodes discard each copy that has no number yet."""
+    for number in {"seq": 1}, {"stamp": [1]}:
+        with played() as guide:
+            discards = [guide.step(name, "discard", "x", "1") for name in NODES[1:]]
+            guide.log(*discards, guide.delivery("node1", "x", "1", **number))
+            guide.ends_with("… node2, node3 have not delivered x = 1")
+            guide.log(*(guide.delivery(name, "x", "1", **number) for name in NODES[1:]))
+            guide.ends_with(AGREE)
+
+
+def test_a_late_third_replica_does_not_hide_the_different_orders():
+    with played() as guide:
+        guide.deliver("x", "12", "21")
+        guide.ends_with("x is 2  x is 1  x is not set", DIFFER)
+
+
 def race_del_against_set(guide):
     def remove(name):
         line = guide.delivery(name, "x", None, command_type="DEL")
