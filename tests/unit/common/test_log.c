@@ -311,6 +311,19 @@ static void a_cut_value_keeps_its_sender_and_if_there_is_room_its_id(void **stat
                         "deliver SET x = \"a greeting tha… from=node1");
 }
 
+static void a_print_keeps_its_counter_and_its_id_beside_a_long_snapshot(void **state)
+{
+    (void)state;
+    const char *json = "{\"ts\":\"2026-11-21T09:30:00.123456Z\",\"node\":\"n\",\"event\":\"deliver\","
+                       "\"message_uuid\":\"5f1d\",\"command_type\":\"PRINT\",\"ordem_local\":5,"
+                       "\"snapshot\":{\"cidade\":\"recife\",\"nome\":\"ana\",\"saldo\":\"100\"}}";
+    struct buffer line = {0};
+
+    assert_true(log_shorten(&line, text_of(json), &(struct log_short_style){80, .at_terminal = true}));
+    assert_non_null(strstr(buffer_string(&line), "ordem_local=5 id=5f1d"));
+    buffer_free(&line);
+}
+
 static void a_digest_tells_uuids_apart_that_begin_or_end_alike(void **state)
 {
     (void)state;
@@ -398,6 +411,7 @@ UNIT_MAIN(cmocka_unit_test(a_short_line_fits_behind_the_prefix_of_compose_but_a_
           cmocka_unit_test(a_pipe_gets_every_key_under_its_logged_name),
           cmocka_unit_test(a_terminal_drops_the_bookkeeping_before_it_cuts_the_value),
           cmocka_unit_test(a_cut_value_keeps_its_sender_and_if_there_is_room_its_id),
+          cmocka_unit_test(a_print_keeps_its_counter_and_its_id_beside_a_long_snapshot),
           cmocka_unit_test(a_digest_tells_uuids_apart_that_begin_or_end_alike),
           cmocka_unit_test(only_a_terminal_shows_the_steps_of_a_write_by_default),
           cmocka_unit_test(a_line_of_json_has_its_fields_in_the_order_of_the_calls),
