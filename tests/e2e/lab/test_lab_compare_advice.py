@@ -108,6 +108,9 @@ def test_a_client_of_paxos_may_have_a_log_or_none():
     for cause in "not among the files", "curl", "PROMPT_LOG_FILE", "--lines", "--expect":
         assert said.count(cause) == 1, (cause, out)
 
+    status, out, _ = lab("compare", "-", "--expect", "total_order", input=log(script, "paxos").encode())
+    assert status == 0 and "PROMPT_LOG_FILE" not in out, out
+
 
 def test_two_commands_with_one_id_get_the_usual_causes():
     with scratch_folder() as folder:
