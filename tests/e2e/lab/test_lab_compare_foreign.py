@@ -303,6 +303,9 @@ def test_a_doubt_about_a_duplicate_leaves_the_other_verdicts():
     assert judge(text) == (0, ["unknown", "unknown", "holds"])
     assert judge(text + "10:00:09 pool-3 n2 a1 x=1\n") == (2, 3 * ["unknown"])  # this line decides x
 
+    # The group may be the event, and n2 may only have received x=2.
+    assert judge(text.replace("pool-1", "deliver").replace("pool-2", "receive")) == (2, 3 * ["unknown"])
+
 
 def test_a_pattern_without_the_group_send_gets_that_as_a_fact():
     status, out, _ = with_pattern(EVENT, "delivers")
