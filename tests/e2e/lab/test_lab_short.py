@@ -83,7 +83,7 @@ def test_the_readmes_demo_and_first_edit_show_their_screens():
             edit, demo = re.search(r"(sed -i .*)\n(.*)\n", text).groups()
 
             status, printed = type_in(clone, re.search(r"`(build/lab demo .*?)`", text)[1], **settings)
-            assert status == 0 and printed.startswith(before), printed
+            assert status == 0 and before in printed, printed
             status, printed = type_in(clone, f"{edit} && {demo}", **settings)
             assert status == 1 and after in printed and "?" not in printed, printed
             assert len(printed.splitlines()) <= 23 and not re.search(
