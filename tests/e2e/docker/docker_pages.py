@@ -213,6 +213,8 @@ class Student:
             is_refused = re.search(r"^lab: |apt(-get)? install|not found|^Error", output, re.M)
             self.check(line, works and not is_refused, output[-3000:])
 
+        if "add | cat" in output:  # the screen has omitted some lines
+            self.type(f"{line} | cat")
         if " logs" not in line:  # the logs repeat what `up` has suggested
             for command in self.new_suggestions(output):
                 self.type(command)
