@@ -46,5 +46,5 @@ bool program_is_in_part_image(void)
 
 const char *program_build_warning(void)
 {
-    return _("Its first use builds a large image, which takes several minutes.");
+    return _("Its first use builds a large image, for several minutes.");
 }
