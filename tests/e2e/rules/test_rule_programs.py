@@ -75,6 +75,32 @@ def test_a_silent_program_is_waited_for_only_once():
         assert status == 2 and "no answer in time" in out and os.path.getsize(f"{folder}/starts") == 1, out
 
 
+def test_a_program_that_computes_or_forks_for_ever_gets_no_verdict():
+    for program in "while :; do :; done", "while :; do /bin/true; done":
+        status, out, _ = lab("try", "parte2", "--program", program, RULE_PATIENCE_MS="500")
+        assert status == 2 and "no answer in time" in out, out
+
+
+# For three seconds, a busy process takes the processor from this script. The busy process is an orphan, so
+# the lab does not count it as a part of the program.
+STARVED_START = """
+cd {folder}
+if mkdir started; then
+    (taskset -c {core} sh -c 'timeout 3 sh -c "while :; do :; done"; touch ended' >/dev/null &)
+    taskset -c {core} chrt --idle 0 sh -c 'until [ -e ended ]; do :; done'
+fi 2>/dev/null
+exec {rule}
+"""
+
+
+def test_the_wait_for_a_processor_is_no_time_out():
+    with tempfile.TemporaryDirectory() as folder:
+        rule = write_rule(folder, "return [ordem.deliver(message)]")
+        program = STARVED_START.format(folder=folder, core=min(os.sched_getaffinity(0)), rule=rule)
+        status, out, _ = lab("try", "parte2", "--program", program, RULE_PATIENCE_MS="2000")
+        assert status == 0 and Path(folder, "ended").exists(), out
+
+
 def test_an_invalid_answer_is_quoted_with_a_valid_one():
     with tempfile.TemporaryDirectory() as folder:
         for body, words in (
