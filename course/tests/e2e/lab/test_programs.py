@@ -320,9 +320,9 @@ def long_the_demo_gives_each_textbook_rule_its_row_of_the_page():
     for program, on_page in zip(TEXTBOOK.values(), rows, strict=True):
         with scratch_folder() as folder:
             row = demo_row(program, folder, "--nodes", "3,5,7")
+        assert signs_of(row["cells"]) == program.truth, row
         messages = [f"{round(price['messages_per_command'], 1):g}" for price in row["prices"]]
         delays = dict.fromkeys(str(price["delays"]) for price in row["prices"])
-        assert signs_of(row["cells"]) == program.truth, row
         assert [*program.truth, ", ".join(messages), ", ".join(delays)] == on_page.split(" | "), row
 
 
