@@ -31,13 +31,18 @@ static struct page open_page(void)
     return page;
 }
 
-static void print_finding(const struct page *page, enum outcome outcome, const char *finding)
+static void print_marked(const struct page *page, struct outcome_mark mark, const char *finding)
 {
     fputs(GAP, page->out);
-    page_set_style(page, outcome_marks[outcome].style);
-    page_print_wrapped(page, text_of(STRING_OF("%s%s", outcome_marks[outcome].sign, finding)), 2, 4);
+    page_set_style(page, mark.style);
+    page_print_wrapped(page, text_of(STRING_OF("%s%s", mark.sign, finding)), 2, 4);
     page_set_style(page, STYLE_PLAIN);
     fputc('\n', page->out);
+}
+
+static void print_finding(const struct page *page, enum outcome outcome, const char *finding)
+{
+    print_marked(page, outcome_marks[outcome], finding);
 }
 
 void race_screen_begin(const struct part_plan *plan)
@@ -131,7 +136,9 @@ static void print_caption(const struct screen *screen, enum run_experiment exper
     if (finding == captions->failing && captions->reason != NULL) {
         buffer_add_format(&words, ": %s", _(captions->reason));
     }
-    print_finding(&screen->page, outcome, buffer_string(&words));
+    struct outcome_mark mark =
+        captions_is_by_design(captions, finding) ? neutral_mark : outcome_marks[outcome];
+    print_marked(&screen->page, mark, buffer_string(&words));
     buffer_free(&words);
 }
 

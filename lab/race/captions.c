@@ -63,6 +63,11 @@ void captions_add_finding(struct buffer *out, const struct captions *captions, e
     }
 }
 
+bool captions_is_by_design(const struct captions *captions, enum finding finding)
+{
+    return finding == FINDING_REFUSED && captions->failing == FINDING_REFUSED;
+}
+
 /* ---- the cause of the order ---- */
 
 /* These functions find the cause in the logs, and not in the part's design, because the user may have edited
@@ -87,14 +92,14 @@ static bool is_publication(const struct part_plan *plan, const struct history *h
 
 /* How the racing writes have reached the replicas. */
 struct publications {
-    unsigned publishers; /* 0 unless two writes were published */
-    int64_t shared_seq;  /* the number of both, or LOG_RECORD_NO_NUMBER */
+    unsigned publishers;           /* 0 unless two writes were published */
+    int64_t first_seq, second_seq; /* their numbers, or LOG_RECORD_NO_NUMBER */
 };
 
 static struct publications find_publications(const struct part_plan *plan, const struct history *history,
                                              const char *key)
 {
-    struct publications found = {.shared_seq = LOG_RECORD_NO_NUMBER};
+    struct publications found = {.first_seq = LOG_RECORD_NO_NUMBER, .second_seq = LOG_RECORD_NO_NUMBER};
     struct names publishers = {0};
     const struct event *previous = NULL;
     bool has_two_writes = false;
@@ -107,7 +112,8 @@ static struct publications find_publications(const struct part_plan *plan, const
         names_number(&publishers, history_process_name(history, line->process));
         if (previous != NULL && previous->command != line->command) {
             has_two_writes = true;
-            found.shared_seq = previous->seq == line->seq ? line->seq : LOG_RECORD_NO_NUMBER;
+            found.first_seq = previous->seq;
+            found.second_seq = line->seq;
         }
         previous = line;
     }
@@ -122,10 +128,11 @@ unsigned captions_count_publishers(const struct part_plan *plan, const struct hi
     return find_publications(plan, history, key).publishers;
 }
 
-static bool is_held_back(const struct history *history, const char *key)
+static bool is_held_back(const struct history *history, const char *key, int64_t seq)
 {
     for (size_t i = 0; i < history->event_count; i++) {
-        if (history->events[i].kind == EVENT_HOLD && has_key(history, history->events[i].command, key)) {
+        const struct event *line = &history->events[i];
+        if (line->kind == EVENT_HOLD && line->seq == seq && has_key(history, line->command, key)) {
             return true;
         }
     }
@@ -138,7 +145,8 @@ static void describe_cause(struct buffer *out, const struct part_plan *plan, con
                            const char *key, const char *replica)
 {
     struct publications sent = find_publications(plan, history, key);
-    bool numbers_clash = plan->agrees && sent.shared_seq != LOG_RECORD_NO_NUMBER;
+    bool are_numbered = sent.first_seq != LOG_RECORD_NO_NUMBER && sent.second_seq != LOG_RECORD_NO_NUMBER;
+    bool numbers_clash = plan->agrees && are_numbered && sent.first_seq == sent.second_seq;
 
     if (part_is_paxos(plan)) {
         buffer_add_string(out, _("One leader numbers all writes.\nThe votes may arrive in any order."));
@@ -146,17 +154,16 @@ static void describe_cause(struct buffer *out, const struct part_plan *plan, con
         buffer_add_string(out, _("Each datagram travels on its own,\nso the network chooses each order."));
     } else if (numbers_clash && sent.publishers == 2) {
         buffer_add_format(out, _("Two processes number the writes,\nso both writes have the number %d."),
-                          (int)sent.shared_seq);
+                          (int)sent.first_seq);
     } else if (numbers_clash) {
-        buffer_add_format(out, _("Both writes have the number %d."), (int)sent.shared_seq);
+        buffer_add_format(out, _("Both writes have the number %d."), (int)sent.first_seq);
     } else if (sent.publishers == 2) {
         buffer_add_string(out, _("Two publishers, so the broker may\norder each queue differently."));
-    } else if (sent.publishers == 1 && is_held_back(history, key)) {
-        buffer_add_format(out, _("One publisher, so all queues agree.\nIf the lab swaps two, %s waits."),
-                          replica);
+    } else if (sent.publishers == 1 && are_numbered && is_held_back(history, key, sent.second_seq)) {
+        buffer_add_format(out, _("One publisher. The lab delays #%d on\npurpose, so %s holds #%d back."),
+                          (int)sent.first_seq, replica, (int)sent.second_seq);
     } else if (sent.publishers == 1) {
-        buffer_add_string(out,
-                          _("One publisher, so all queues agree.\nThe lab swaps two, to test the rule."));
+        buffer_add_string(out, _("One publisher. The lab delays one\nwrite on purpose, to test the rule."));
     }
 }
 

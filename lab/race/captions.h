@@ -43,6 +43,9 @@ void captions_add_heading(struct buffer *out, const struct captions *captions, s
 void captions_add_finding(struct buffer *out, const struct captions *captions, enum finding finding,
                           const char *replica);
 
+/* True if the finding is a follower's refusal. It breaks no guarantee, so it gets no ✗. */
+bool captions_is_by_design(const struct captions *captions, enum finding finding);
+
 /* The number of processes that have published the writes of this key to the replicas. */
 unsigned captions_count_publishers(const struct part_plan *plan, const struct history *history,
                                    const char *key);

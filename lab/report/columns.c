@@ -11,6 +11,7 @@
 const struct outcome_mark outcome_marks[] = {[OUTCOME_HOLDS] = {"✓ ", STYLE_GOOD},
                                              [OUTCOME_VIOLATED] = {"✗ ", STYLE_BAD},
                                              [OUTCOME_UNKNOWN] = {"? ", STYLE_DOUBT}};
+const struct outcome_mark neutral_mark = {"– ", STYLE_PLAIN};
 
 void column_add(struct column *column, enum style style, struct text text)
 {

@@ -32,6 +32,9 @@ extern const struct outcome_mark {
     enum style style;
 } outcome_marks[];
 
+/* For a result that neither keeps nor breaks a guarantee. */
+extern const struct outcome_mark neutral_mark;
+
 /* ---- what a replica did ---- */
 
 /* A step is an event that explains a replica's state: it delivers, holds back or discards a command, the

@@ -319,7 +319,7 @@ void recorder_add_trace(struct buffer *out, size_t lines_max)
         }
     }
     if (left_out > 0) {
-        buffer_add_format(out, _("    (%zu lines are left out; the picture has more)\n"), left_out);
+        buffer_add_format(out, _("    (%zu lines are left out; the report has more)\n"), left_out);
     }
     for (size_t i = 0; i < lines.count; i++) {
         if (lines.items[i].level != RECORD_DETAIL) {

@@ -93,7 +93,7 @@ void cluster_print_smallest(struct screen *screen, const struct cluster_search *
         screen->details.end = screen_offset(screen);
     }
     cluster_print_command(out, search, _("All steps: "), again);
-    fprintf(out, _("  Picture:   %s\n"), cluster_saved_path(search, name, ".html"));
+    fprintf(out, _("  Report:    %s\n"), cluster_saved_path(search, name, ".html"));
 }
 
 void cluster_add_smallest(const struct cluster_search *search, unsigned property, cJSON *item)

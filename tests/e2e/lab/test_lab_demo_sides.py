@@ -32,6 +32,7 @@ x is 2|x is 2
 """
 TAKES_THIRD = "deliver #3 y = 3|deliver #3 y = 3\n✓ "
 LACKS_THIRD = "(nothing)|(nothing)\n✗ "
+REFUSES_THIRD = "(nothing)|(nothing)\n– node2 refuses"
 
 
 def halves(screen):
@@ -72,7 +73,8 @@ def test_the_sequencer_makes_the_replicas_agree():
     first, second = halves(screen)
     assert DIFFER in first and AGREE in second and "(total order)" in screen, screen
     assert "1 to the broker + 3 from it" in first and "2 to the broker + 4 from it" in second, screen
-    assert "Two publishers" in first and "One publisher" in second and "the lab swaps" in second, screen
+    assert "Two publishers" in first and "One publisher" in second, screen
+    assert "The lab delays #1 on\npurpose, so node3 holds #2 back." in second, screen
     pays = "pays: 6 messages instead of 4; 4 delays instead of 2; writes stop while no sequencer runs"
     assert pays in " ".join(screen.split()), screen
     assert "make lessons PART=parte3\n" in screen and screen.endswith("lab demo parte3 parte4\n"), screen
@@ -89,7 +91,7 @@ def long_the_readme_shows_the_real_screen():
 def test_the_leader_is_cheaper_and_a_follower_refuses_writes():
     screen = show("parte3", "parte4")
     first, second = halves(screen)
-    assert AGREE + TAKES_THIRD in first and AGREE + LACKS_THIRD + "node2 refuses" in second, screen
+    assert AGREE + TAKES_THIRD in first and AGREE + REFUSES_THIRD in second and "✗" not in screen, screen
     assert "gains: 3 messages instead of 6; 2 delays instead of 4\n" in screen, screen
     assert "pays:  only the leader takes writes\n" in screen, screen
 

@@ -6,8 +6,8 @@ import re
 POINTS = {
     "parte1": r"lost k2 = C ✗ node3 never gets the write",
     "parte2": r"lost k2 = C deliver k2 = C ✓ the packet is sent again",
-    "parte3": r"One publisher.* the lab swaps two, node3 waits.* hold #\d+ k1 = B",
-    "parte4": r"✗ follower2 refuses",
+    "parte3": r"One publisher.* delays #\d+ on purpose, so node3 holds (#\d+) back.* hold \1 k1 = B",
+    "parte4": r"– follower2 refuses",
     "paxos": r"isolates the leader, (proposer-\d), until a majority elects (?!\1).* k2 = C ✓ a new leader",
     "parte5": r"server\d \(primary\).*( store post [AB]){6} ✓ .* compose kill server\d",
 }
