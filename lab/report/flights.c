@@ -1,0 +1,240 @@
+#include "lab/report/flights.h"
+
+#include "common/memory.h"
+
+/* The latest event of that type at that process, up to event `at`; or NONE. */
+static size_t find_latest(const struct traffic *traffic, size_t at, enum traffic_type type, const char *node)
+{
+    for (size_t i = at + 1; i-- > 0;) {
+        if (traffic->events[i].type == type && same(traffic->events[i].node, node)) {
+            return i;
+        }
+    }
+    return NONE;
+}
+
+static bool is_down(const struct traffic *traffic, size_t at, const char *node)
+{
+    size_t killed = find_latest(traffic, at, TRAFFIC_KILL, node);
+    size_t restarted = find_latest(traffic, at, TRAFFIC_RESTART, node);
+
+    return killed != NONE && (restarted == NONE || restarted < killed);
+}
+
+static bool is_send_of(const struct traffic_event *send, const struct traffic_event *event)
+{
+    return is_command(event) && send->type == TRAFFIC_SEND && same(send->message.uuid, event->message.uuid) &&
+           send->message.number == event->message.number && send->copy == event->copy;
+}
+
+/* The event at which the message of event `at` left. That is `at` itself if the logs do not show it. */
+static size_t find_start(const struct traffic *traffic, size_t at)
+{
+    const struct traffic_event *event = &traffic->events[at];
+
+    for (size_t i = at; i-- > 0;) {
+        const struct traffic_event *earlier = &traffic->events[i];
+        bool asks_for_it = event->is_answer && earlier->is_going && earlier->type != TRAFFIC_HOLD &&
+                           same(earlier->node, event->node) && same(earlier->peer, event->peer);
+        if (is_send_of(earlier, event) || asks_for_it) {
+            return i;
+        }
+    }
+    return at;
+}
+
+static bool has_flight(const struct flights *flights, size_t start, const char *receiver)
+{
+    for (size_t i = flights->count; i-- > 0;) {
+        if (flights->items[i].start == start && same(flights->items[i].to, receiver)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A rule may relay a command, or send equal acknowledgements. Such copies look alike, so an arrival belongs
+ * to the oldest send that has no arrow to this receiver yet. */
+static size_t find_oldest_copy(const struct flights *flights, size_t latest, const char *receiver)
+{
+    const struct traffic_event *events = flights->traffic->events;
+    size_t oldest = latest;
+
+    for (size_t i = latest; i-- > 0;) {
+        if (!is_send_of(&events[i], &events[latest])) {
+            continue;
+        }
+        bool is_retry = !events[i].is_between_rules && same(events[i].node, events[oldest].node);
+        if (is_retry || has_flight(flights, i, receiver)) {
+            break;
+        }
+        oldest = i;
+    }
+    return oldest;
+}
+
+/* True if `cause` makes its process send the protocol message of `event`. */
+static bool is_cause(const struct traffic_event *cause, const struct traffic_event *event)
+{
+    const struct log_message *message = &event->message;
+    bool has_number = cause->message.number == message->number;
+
+    if (same(message->kind, "copy")) {
+        return cause->type == TRAFFIC_DELIVER && same(cause->node, event->peer) && has_number;
+    }
+    if (same(message->kind, "learn")) {
+        return cause->type == TRAFFIC_ARRIVAL && same(cause->message.kind, "accept") &&
+               same(cause->peer, event->node) && same(cause->message.label, message->label) && has_number;
+    }
+    return same(message->kind, "prepare") && cause->type == TRAFFIC_TIMEOUT && same(cause->node, event->node);
+}
+
+/* Finds the start of an arrow whose send is in no log. Only its arrival, the event `at`, is logged. The arrow
+ * starts at the latest event that makes its sender send such a message. Returns `at` if there is no such
+ * event, or if an arrow of this kind to this receiver starts there already. */
+static size_t find_cause(const struct flights *flights, size_t at, const char *receiver)
+{
+    const struct traffic_event *events = flights->traffic->events;
+    size_t cause = at;
+
+    while (cause > 0 && !is_cause(&events[cause], &events[at])) {
+        cause--;
+    }
+    for (size_t i = 0; i < flights->count; i++) {
+        const struct flight *other = &flights->items[i];
+        if (other->start == cause && same(other->to, receiver) &&
+            same(other->line->message.kind, events[at].message.kind)) {
+            return at;
+        }
+    }
+    return is_cause(&events[cause], &events[at]) ? cause : at;
+}
+
+static struct flight *add_flight(struct flights *flights, size_t at)
+{
+    const struct traffic_event *event = &flights->traffic->events[at];
+    struct flight flight = {.line = event,
+                            .from = event->peer,
+                            .to = event->node,
+                            .start = find_start(flights->traffic, at),
+                            .end = NONE};
+
+    if (event->is_going) {
+        flight.from = event->node;
+        flight.to = event->peer;
+    } else if (is_command(event) && flight.start != at) {
+        flight.start = find_oldest_copy(flights, flight.start, flight.to);
+        flight.from = flights->traffic->events[flight.start].node;
+    } else if (event->peer[0] == '\0') {
+        flight.from = event->message.from;
+    }
+    if (flight.start == at && event->type == TRAFFIC_ARRIVAL) {
+        flight.start = find_cause(flights, at, flight.to);
+    }
+    if (is_down(flights->traffic, flight.start, flight.from)) {
+        flight.start = find_latest(flights->traffic, flight.start, TRAFFIC_KILL, flight.from);
+    }
+    struct flight *added = memory_add(flights->items, flights->count, flights->capacity);
+    *added = flight;
+    return added;
+}
+
+/* The message in transit that an event is about. A line about a command that was released has no number. */
+static struct flight *find_flight(struct flights *flights, const struct traffic_event *event)
+{
+    for (size_t i = flights->count; i-- > 0;) {
+        struct flight *flight = &flights->items[i];
+        bool is_same_command = is_command(event) && !flight->is_held &&
+                               same(flight->line->message.uuid, event->message.uuid) &&
+                               flight->line->copy == event->copy;
+        bool has_number = flight->line->held_as == event->held_as;
+        bool is_same_message = event->held_as > 0 ? has_number : is_same_command;
+        if (flight->end == NONE && same(flight->line->node, event->node) && is_same_message) {
+            return flight;
+        }
+    }
+    return NULL;
+}
+
+/* The broker delivers a command again if its receiver was killed while it held the command. Returns the
+ * flight that the hold at `at` continues, or NULL. */
+static struct flight *find_redelivered(struct flights *flights, size_t at)
+{
+    const struct traffic_event *events = flights->traffic->events;
+    const struct traffic_event *event = &events[at];
+    size_t killed = find_latest(flights->traffic, at, TRAFFIC_KILL, event->node);
+
+    if (!is_command(event) || killed == NONE) {
+        return NULL;
+    }
+    for (size_t i = flights->count; i-- > 0;) {
+        struct flight *flight = &flights->items[i];
+        bool was_held_at_kill =
+            flight->end == NONE && same(flight->to, event->node) && flight->line < &events[killed];
+        if (was_held_at_kill && same(flight->line->message.uuid, event->message.uuid)) {
+            return flight;
+        }
+    }
+    return NULL;
+}
+
+static void follow_hold(struct flights *flights, size_t at)
+{
+    struct flight *flight = find_redelivered(flights, at);
+
+    if (flight == NULL) {
+        flight = add_flight(flights, at);
+    }
+    flight->line = &flights->traffic->events[at];
+    flight->is_held = true;
+}
+
+/* Marks the messages that the killed process held as lost, except those that the broker will deliver
+ * again. */
+static void follow_kill(struct flights *flights, size_t at)
+{
+    for (size_t i = 0; i < flights->count; i++) {
+        struct flight *flight = &flights->items[i];
+        bool is_at_broker = is_command(flight->line) && !flights->traffic->has_datagrams;
+        if (flight->end == NONE && !is_at_broker &&
+            same(flight->line->node, flights->traffic->events[at].node)) {
+            flight->end = at;
+            flight->is_lost = true;
+        }
+    }
+}
+
+static void follow_message(struct flights *flights, size_t at)
+{
+    const struct traffic *traffic = flights->traffic;
+    const struct traffic_event *event = &traffic->events[at];
+    struct flight *flight = find_flight(flights, event);
+    bool is_order = event->type == TRAFFIC_RELEASE || event->type == TRAFFIC_DROP;
+    /* In these cases, a later line shows whether the message arrives. */
+    bool goes_on = event->type == TRAFFIC_STALL || (is_order && is_command(event)) ||
+                   (event->type == TRAFFIC_RELEASE && traffic->is_traced);
+
+    if (flight == NULL) {
+        flight = add_flight(flights, at);
+    }
+    flight->is_held = false;
+    if (!goes_on) {
+        flight->end = at;
+        flight->is_lost =
+            event->type == TRAFFIC_DROP || event->type == TRAFFIC_LOSS || is_down(traffic, at, flight->to);
+    }
+}
+
+void flights_follow_all(struct flights *flights)
+{
+    for (size_t at = 0; at < flights->traffic->count; at++) {
+        enum traffic_type type = flights->traffic->events[at].type;
+        if (type == TRAFFIC_HOLD) {
+            follow_hold(flights, at);
+        } else if (type > TRAFFIC_HOLD && type <= TRAFFIC_ARRIVAL) {
+            follow_message(flights, at);
+        } else if (type == TRAFFIC_KILL) {
+            follow_kill(flights, at);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+/* One log line that the sequence diagram shows. traffic.c reads and draws these events, and flights.c finds
+ * the events that belong to one message. */
+#ifndef ORDEM_TRAFFIC_EVENT_H
+#define ORDEM_TRAFFIC_EVENT_H
+
+#include "lab/logs/log_message.h"
+
+#include <string.h>
+
+enum traffic_type {
+    TRAFFIC_IGNORED,
+    TRAFFIC_MARGIN,
+
+    /* The events of a message. */
+    TRAFFIC_SEND,
+    TRAFFIC_HOLD,    /* the network holds it */
+    TRAFFIC_RELEASE, /* the network releases it; a partition may still stop it */
+    TRAFFIC_DROP,    /* NET_NEXT drops it */
+    TRAFFIC_LOSS,    /* a command is lost */
+    TRAFFIC_STALL,   /* a command waits at a partition */
+    TRAFFIC_ARRIVAL,
+
+    /* The events of a process. */
+    TRAFFIC_DELIVER,
+    TRAFFIC_HOLD_BACK,
+    TRAFFIC_RECOVER,
+    TRAFFIC_TIMEOUT,
+    TRAFFIC_ELECT,
+    TRAFFIC_STEP_DOWN,
+
+    /* The lab's interventions. */
+    TRAFFIC_KILL,
+    TRAFFIC_RESTART,
+    TRAFFIC_CUT,
+    TRAFFIC_HEAL,
+};
+
+struct traffic_event {
+    int64_t wall_us, order; /* `order` separates equal times */
+    enum traffic_type type;
+    char node[MESSAGE_NAME_MAX], peer[MESSAGE_NAME_MAX];
+    bool is_going;  /* `node` sends the message to `peer`; otherwise it receives it */
+    bool is_answer; /* to a call of Paxos */
+    bool is_between_rules;
+    uint64_t copy;              /* tells the sends of one command apart: a hash of the stamp and the route */
+    int held_as;                /* its number in NET_NEXT, or 0 */
+    struct log_message message; /* for a cut or a margin, only the text */
+};
+
+static inline bool same(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0;
+}
+
+static inline bool is_command(const struct traffic_event *event)
+{
+    return event->message.uuid[0] != '\0';
+}
+
+#endif
