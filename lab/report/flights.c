@@ -110,6 +110,9 @@ static size_t find_cause(const struct flights *flights, size_t at, const char *r
     return is_cause(&events[cause], &events[at]) ? cause : at;
 }
 
+/* Adds the flight whose first line is the event `at`. Each step needs the result of the one before: the send
+ * names the sender, a cause replaces only a missing send, and a message cannot leave a dead sender, so it
+ * left at the kill. */
 static struct flight *add_flight(struct flights *flights, size_t at)
 {
     const struct traffic_event *event = &flights->traffic->events[at];
@@ -209,9 +212,9 @@ static void follow_message(struct flights *flights, size_t at)
     const struct traffic *traffic = flights->traffic;
     const struct traffic_event *event = &traffic->events[at];
     struct flight *flight = find_flight(flights, event);
-    bool is_order = event->type == TRAFFIC_RELEASE || event->type == TRAFFIC_DROP;
+    bool is_release_or_drop = event->type == TRAFFIC_RELEASE || event->type == TRAFFIC_DROP;
     /* In these cases, a later line shows whether the message arrives. */
-    bool goes_on = event->type == TRAFFIC_STALL || (is_order && is_command(event)) ||
+    bool goes_on = event->type == TRAFFIC_STALL || (is_release_or_drop && is_command(event)) ||
                    (event->type == TRAFFIC_RELEASE && traffic->is_traced);
 
     if (flight == NULL) {
@@ -231,7 +234,7 @@ void flights_follow_all(struct flights *flights)
         enum traffic_type type = flights->traffic->events[at].type;
         if (type == TRAFFIC_HOLD) {
             follow_hold(flights, at);
-        } else if (type > TRAFFIC_HOLD && type <= TRAFFIC_ARRIVAL) {
+        } else if (moves_message(type)) {
             follow_message(flights, at);
         } else if (type == TRAFFIC_KILL) {
             follow_kill(flights, at);

@@ -35,6 +35,25 @@ enum traffic_type {
     TRAFFIC_HEAL,
 };
 
+/* These three functions depend on the order of the enum. */
+
+static inline bool is_intervention(enum traffic_type type)
+{
+    return type >= TRAFFIC_KILL;
+}
+
+/* True if the event says what became of a message after it was sent or held. */
+static inline bool moves_message(enum traffic_type type)
+{
+    return type >= TRAFFIC_RELEASE && type <= TRAFFIC_ARRIVAL;
+}
+
+/* True if the event is a mark on the line of its `node`: an event of a process, a kill or a restart. */
+static inline bool marks_process(enum traffic_type type)
+{
+    return type >= TRAFFIC_DELIVER && type <= TRAFFIC_RESTART;
+}
+
 struct traffic_event {
     int64_t wall_us, order; /* `order` separates equal times */
     enum traffic_type type;
