@@ -114,7 +114,7 @@ $(filter-out $(chat_sims) $(paxos_sims),$(sim_tests)): $(call objects,$(sim_sour
 # The second simulation of Paxos has rules with tiny limits. They take the place of those in libpaxos.a.
 $(OUT)/tests/sim/test_paxos_tiny: $(patsubst %.c,$(OUT)/obj/%.tiny.o,$(wildcard paxos/rules/*.c))
 $(OUT)/obj/paxos/%.tiny.o: private ALL_CPPFLAGS += -DPAXOS_TINY_LIMITS
-$(OUT)/obj/paxos/%.tiny.o: paxos/%.c $(compiler) | ready
+$(OUT)/obj/paxos/%.tiny.o: paxos/%.c $(compile_stamp) | ready
 	$(compile)
 
 # -O0 compiles three times faster. Simulations run long enough to need optimisation.
