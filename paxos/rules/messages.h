@@ -4,7 +4,7 @@
  *   PREPARE       proposer → acceptors           ballot, first instance
  *   PROMISE       acceptor → proposer            ballot, last forgotten instance, accepted proposals
  *   ACCEPT        proposer → acceptors           ballot, proposals
- *   ACCEPTED      acceptor → proposer, learners  the proposals, each with the ballot that accepted it
+ *   ACCEPTED      acceptor → proposer, learners  last forgotten instance, proposals with their ballots
  *   NACK          acceptor → proposer            the promised ballot, which is higher
  *   CONFIRM       proposer → acceptors           ballot, number of the round of confirmations
  *   CONFIRMED     acceptor → proposer            the same ballot and number: no higher ballot is promised

@@ -45,9 +45,17 @@ static bool is_up_to_date(const struct change_disk *disk, const struct membershi
            (stored->generation > members->generation || membership_equal(stored, members));
 }
 
-/* Marks the disks to merge: the members that store the latest list. If they are no majority, a change was
- * interrupted. Then every disk with that list is merged, and so are the members of the previous list, which
- * may have continued. Returns false if no majority of a list is present. */
+/* Marks the disks to merge. It begins with the latest list, and there are three cases:
+ *
+ * 1. A majority of the list's members is up to date. The change to this list is complete, and the up-to-date
+ *    members are merged.
+ * 2. Fewer are up to date, so the change was interrupted. They are merged, and so is every other disk that
+ *    stores this list. The members of the previous list may have continued, so the function repeats these
+ *    cases with each earlier list, until one is complete.
+ * 3. No list is complete, or no disk has one. Acceptors without a list may then have decided values, so the
+ *    old members that store no list are merged, too.
+ *
+ * Returns false if the disks do not include a majority of a list that it examines. */
 static bool mark_sources(struct change_disk *disks, size_t count)
 {
     struct membership members = find_list(disks, count, UINT64_MAX);
@@ -70,7 +78,7 @@ static bool mark_sources(struct change_disk *disks, size_t count)
         }
         members = find_list(disks, count, members.generation);
     }
-    for (size_t i = 0; i < count && !is_complete; i++) {
+    for (size_t i = 0; i < count && !is_complete; i++) { /* case 3 */
         disks[i].is_merged |= disks[i].was_member && disks[i].acceptor.members.count == 0;
     }
     return true;
