@@ -534,7 +534,8 @@ void tcp_hub_close(struct tcp_hub *hub, uint64_t grace_ms)
     }
     hub->closing = true;
     log_suppressed(hub, true);
-    if (hub->log != NULL) {
+    bool is_server = hub->log != NULL;
+    if (is_server) {
         uv_close((uv_handle_t *)&hub->listener, NULL);
     }
     for (struct tcp_connection *connection = hub->connections; connection != NULL;

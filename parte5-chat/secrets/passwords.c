@@ -2,6 +2,7 @@
 
 #include "common/base/container_of.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <utlist.h>
 
@@ -105,7 +106,8 @@ static void start_next(struct passwords *passwords)
 static int start(struct passwords *passwords, struct password_task *task, struct text password,
                  struct error *error)
 {
-    if (password.length > CHAT_PASSWORD_MAX || passwords->waiting_count == PASSWORDS_WAITING) {
+    assert(password.length <= CHAT_PASSWORD_MAX); /* the decoder refuses a longer one */
+    if (passwords->waiting_count == PASSWORDS_WAITING) {
         return error_set(error, ERROR_FULL, "too many wait already");
     }
     memcpy(task->password, password.bytes, password.length);

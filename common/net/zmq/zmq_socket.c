@@ -47,28 +47,35 @@ static int poll_events(const struct zmq_socket *socket)
 
 /* ---- receiving ---- */
 
-static bool receive_frame(const struct zmq_socket *socket, zmq_msg_t *frame)
+/* Returns 0 or an errno. */
+static int receive_frame(const struct zmq_socket *socket, zmq_msg_t *frame)
 {
     zmq_msg_init(frame);
     while (zmq_msg_recv(frame, socket->raw, ZMQ_DONTWAIT) < 0) {
-        if (errno != EINTR) {
+        int reason = errno;
+        if (reason != EINTR) {
             zmq_msg_close(frame);
-            return false;
+            return reason;
         }
     }
-    return true;
+    return 0;
 }
 
-/* Receives one message, or returns false with errno set. libzmq delivers all frames of a message together. */
-static bool receive(struct zmq_socket *socket)
+/* Receives one message. Returns 0 or an errno. libzmq delivers all frames of a message together. */
+static int receive(struct zmq_socket *socket)
 {
     zmq_msg_t parts[ZMQ_FRAMES_MAX + 1]; /* the last one takes the surplus frames */
     struct text frames[ZMQ_FRAMES_MAX];
     size_t count = 0;
     bool more = true;
     bool too_many = false;
+    int reason = 0;
 
-    while (more && receive_frame(socket, &parts[count])) {
+    while (more) {
+        reason = receive_frame(socket, &parts[count]);
+        if (reason != 0) {
+            break;
+        }
         more = zmq_msg_more(&parts[count]);
         too_many = count == ZMQ_FRAMES_MAX;
         if (too_many) {
@@ -79,7 +86,7 @@ static bool receive(struct zmq_socket *socket)
         }
     }
     if (count == 0) {
-        return false;
+        return reason;
     }
     zmq_frames_fn *callback = too_many || more ? socket->on_malformed : socket->on_message;
     if (callback != NULL) {
@@ -88,7 +95,7 @@ static bool receive(struct zmq_socket *socket)
     for (size_t i = 0; i < count; i++) {
         zmq_msg_close(&parts[i]);
     }
-    return true;
+    return 0;
 }
 
 /* ---- sending ---- */
@@ -181,14 +188,14 @@ static bool send_waiting(struct zmq_socket *socket)
  * descriptor then signals new work. A callback may close the socket. */
 static bool run_turn(struct zmq_socket *socket)
 {
-    unsigned received = 0;
+    int reason = 0;
     unsigned sent = 0;
 
-    while (received < ZMQ_TURN_MAX && !socket->closing && receive(socket)) {
-        received++;
+    for (unsigned received = 0; received < ZMQ_TURN_MAX && !socket->closing && reason == 0; received++) {
+        reason = receive(socket);
     }
     /* After EAGAIN, libzmq signals the next message on the descriptor. */
-    bool drained = received < ZMQ_TURN_MAX && !socket->closing && errno == EAGAIN && socket->waiting == NULL;
+    bool drained = reason == EAGAIN && socket->waiting == NULL;
     while (sent < ZMQ_TURN_MAX && send_waiting(socket)) {
         sent++;
     }
