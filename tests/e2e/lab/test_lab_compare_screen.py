@@ -86,6 +86,18 @@ def test_a_shortened_screen_with_advice_says_how_to_see_the_rest():
     assert len(rows) < 24 and "--killed" in screen and screen.count("Add --all") == 1, screen
 
 
+def test_advice_on_send_lines_does_not_displace_a_counterexample():
+    def screen_without_sends(first, second):
+        script = f"a deliver c1; a deliver d1; b deliver {first}; b deliver {second}"
+        with scratch_folder() as folder:
+            Path(folder, "all.jsonl").write_text(log(f"a start; b start; {script}; a stop; b stop"))
+            return "\n".join(at_terminal("compare", f"{folder}/all.jsonl"))
+
+    race = screen_without_sends("d1", "c1")
+    assert re.search(r"all.jsonl:\d", race) and "Send lines" not in race, race
+    assert "Send lines" in screen_without_sends("c1", "d1")
+
+
 def test_a_container_gets_one_screen_before_its_terminal_has_a_size():
     command = [
         "sh",
