@@ -289,22 +289,23 @@ def test_no_violation_rests_on_an_unknown_group():
         assert re.search(f'"{name}". It can use: .*node.* send ', err), err
 
 
-def test_a_doubt_about_a_duplicate_leaves_the_other_verdicts():
-    """The second line of n2 may be a repeated delivery, or another event. Either way, x ends as 2."""
-    lines = "pool-1 n1 a1 x=1", "pool-1 n2 a1 x=1", "pool-2 n2 a1 x=1", "pool-1 n1 a2 x=2", "pool-2 n2 a2 x=2"
+def test_a_duplicate_that_an_ignored_group_may_explain_leaves_no_verdict():
+    """If the group is the event, n2 has only received x=2, and the replicas differ."""
+    lines = "{0} n1 a1 x=1", "{0} n2 a1 x=1", "{1} n2 a1 x=1", "{0} n1 a2 x=2", "{1} n2 a2 x=2"
     text = "".join(f"10:00:0{second} {line}\n" for second, line in enumerate(lines))
-    pattern = r"(?<time>\S+) (?<thread>\S+) (?<node>\w+) (?<uuid>\w+) (?<key>\w+)=(?<value>.*)"
+    pattern = r"(?<time>\S+) (?<what>\S+) (?<node>\w+) (?<uuid>\w+) (?<key>\w+)=(?<value>.*)"
 
-    def judge(text):
-        status, out, _ = compare({"run.log": text}, "--lines", pattern, "--expect", "convergence", "--json")
-        verdicts = json.loads(out)["verdicts"]
-        return status, [verdicts[name]["outcome"] for name in ("no_duplicates", "total_order", "convergence")]
+    def judge_with(*words):
+        files = {"run.log": text.format(*words)}
+        status, out, _ = compare(files, "--lines", pattern, "--expect", "convergence", "--json")
+        return status, {name: verdict["outcome"] for name, verdict in json.loads(out)["verdicts"].items()}
 
-    assert judge(text) == (0, ["unknown", "unknown", "holds"])
-    assert judge(text + "10:00:09 pool-3 n2 a1 x=1\n") == (2, 3 * ["unknown"])  # this line decides x
+    for words in ("deliver", "receive"), ("deliver:n2", "receive:n2"), ("pool-1", "pool-2"):
+        status, found = judge_with(*words)
+        assert status == 2 and not {"holds", "violated"} & set(found.values()), (words, found)
 
-    # The group may be the event, and n2 may only have received x=2.
-    assert judge(text.replace("pool-1", "deliver").replace("pool-2", "receive")) == (2, 3 * ["unknown"])
+    status, found = judge_with("pool-1", "pool-1")
+    assert status == 0 and found["no_duplicates"] == "violated", found
 
 
 def test_a_pattern_without_the_group_send_gets_that_as_a_fact():
