@@ -101,6 +101,26 @@ def test_the_wait_for_a_processor_is_no_time_out():
         assert status == 0 and Path(folder, "ended").exists(), out
 
 
+def test_a_later_answer_may_also_wait_for_a_processor_in_a_simulation():
+    with tempfile.TemporaryDirectory() as folder:
+        starve = STARVED_START.format(folder=folder, core=min(os.sched_getaffinity(0)), rule="true")
+        waits = f"if not os.path.exists('{folder}/started'): os.system({starve!r})"
+        receive = f"{waits}\n        return [ordem.deliver(message)]"
+        program = write_program(folder, "import os" + MULTIPUB.format(receive))
+        status, out, _ = lab("try", "parte2", "--program", program, RULE_PATIENCE_MS="1000")
+        assert status == 0 and Path(folder, "ended").exists(), out
+
+
+def long_real_nodes_that_share_a_processor_report_an_endless_loop():
+    loops = "while read -r event; do case $event in *submit*) while :; do :; done;; esac; echo []; done"
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "rule.sh").write_text(loops)
+        program = f"exec taskset -c {min(os.sched_getaffinity(0))} sh {folder}/rule.sh"
+        workload = "--nodes 4 --writers 4 --ops 8 --reads 0".split()
+        status, _, err = lab("run", "parte1", "--program", program, *workload, "--out", f"{folder}/out")
+        assert status == 2 and "no answer in time" in err and "was killed" not in err, err
+
+
 def test_an_invalid_answer_is_quoted_with_a_valid_one():
     with tempfile.TemporaryDirectory() as folder:
         for body, words in (
