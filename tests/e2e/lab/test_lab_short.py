@@ -305,6 +305,24 @@ def test_zeromqs_own_threads_do_not_keep_a_reading_chat_alive():
     assert re.search(r"mine.c:\d+: start_client", out + err) and "keeps waiting" not in err, out + err
 
 
+# libuv 1.45 to 1.48 makes this call for each loop. The kernel then adds a thread to the process.
+START_RING = """
+    struct io_uring_params ring = {.flags = IORING_SETUP_SQPOLL};
+    if (syscall(SYS_io_uring_setup, 64, &ring) < 0) {
+        die("io_uring", "is forbidden");
+    }
+"""
+
+
+def test_the_kernels_thread_for_libuv_does_not_keep_a_reading_main_alive():
+    includes = "".join(f"\n#include <{name}.h>" for name in ("linux/io_uring", "sys/syscall", "unistd"))
+    reads = "char key; (void)!read(0, &key, 1);"
+    _, said = run_parte1(('multicast.h"', 'multicast.h"' + includes), (JOIN, START_RING + reads + JOIN))
+    if "is forbidden" in said:
+        raise Skip("no right to use io_uring")
+    assert re.search(r"mine.c:\d+: main", said) and "keeps waiting" not in said, said
+
+
 def test_a_member_that_fails_on_a_full_disk_gets_that_fact():
     fills_disk = 'FILE *file = fopen("filler", "w"); while (fputc(0, file) != EOF) {}'
     headers = 'multicast.h"', 'multicast.h"\n#include <stdio.h>'
