@@ -50,6 +50,11 @@ static bool has_each_line_twice(const struct history *history, const struct proc
             one->ordem_local != next->ordem_local || one->seq != next->seq) {
             return false;
         }
+        if (one->command != HISTORY_NONE &&
+            !commands_have_same_fields(history_command_at(history, process->events[i]),
+                                       history_command_at(history, process->events[i + 1]))) {
+            return false; /* two commands share an id */
+        }
     }
     return process->event_count > 0 && process->event_count % 2 == 0;
 }

@@ -1,6 +1,22 @@
 /* The integrity of reliable broadcast: no duplicates, and no creation. */
 #include "lab/judge/judge_parts.h"
 
+/* For two lines with one id. If they name different senders, appends that fact and returns true. */
+static bool explain_two_senders(struct verdict *verdict, uint32_t first, uint32_t second)
+{
+    const struct history *history = verdict->history;
+    uint32_t one = history_command_at(history, first)->sender;
+    uint32_t other = history_command_at(history, second)->sender;
+
+    if (one == other || one == NAMES_NONE || other == NAMES_NONE) {
+        return false;
+    }
+    verdict_explain(verdict, _("; the id {1} comes with two senders, {2} and {3}"),
+                    the_text(names_text(&history->uuids, history->events[first].command)), the_name(one),
+                    the_name(other));
+    return true;
+}
+
 /* ---- no duplicates ---- */
 
 static void explain_duplicate(struct verdict *verdict, uint32_t first, uint32_t second)
@@ -20,6 +36,7 @@ static void explain_duplicate(struct verdict *verdict, uint32_t first, uint32_t 
         buffer_add_string(&verdict->explanation, _(": the simulated network duplicated the command"));
         verdict_cite(verdict, fault);
     }
+    explain_two_senders(verdict, first, second);
 }
 
 /* A command in the installed state counts as delivered. A repeat without an id may be another command with
@@ -85,7 +102,6 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
     const struct history *history = verdict->history;
     uint32_t command = history->events[second].command;
     uint32_t first = history->commands[command].first_event;
-    uint32_t sender = history_command_at(history, second)->sender;
 
     verdict_cite(verdict, first, second);
     verdict_explain(verdict,
@@ -94,8 +110,8 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
                         : _("command {1} was altered: {2} logged {3}, and {4} logged {5}"),
                     the_text(names_text(&history->uuids, command)), the_writer(first), the_logged(first),
                     the_writer(second), the_logged(second));
-    if (sender != history_command_at(history, first)->sender) {
-        verdict_explain(verdict, _(" with another sender, {1}"), the_name(sender));
+    if (explain_two_senders(verdict, first, second) && history->by_pattern) {
+        return; /* the causes below are those of Ordem's own programs */
     }
     buffer_add_string(&verdict->explanation,
                       _(". The usual causes of two commands with one id are a repeated curl with the same "

@@ -343,6 +343,63 @@ def test_unknown_events_and_an_order_that_is_no_number_are_named():
     assert with_pattern(r"(?<uuid>\w+)", r"(?<uuid>m(?<order>\d+))")[2] == ""
 
 
+# ---- ids that do not identify a command ----
+
+COUNTED = r"(?<time>\S+) (?:(?<send>sends)|applies) (?<seq>\d+)(?: from (?<sender>\w+))?"
+NEED_SENDS = "delivery", "no_creation", "fifo", "causal_order"
+
+
+def counted_logs(senders):
+    """proc1 and proc2 each send their message 1, and apply those of `senders`."""
+    lines = ["10:00:01.1 sends 1", *(f"10:00:05.1 applies 1 from {sender}" for sender in senders)]
+    return {"proc1": lines, "proc2": lines}
+
+
+def test_sends_that_match_no_delivery_get_one_id_of_each_kind():
+    logs = counted_logs(["1", "2"])
+    found = judge_logs(logs, "--lines", COUNTED)
+    assert found["status"] == 2 and "total_order" in holding(found), found
+    for name in *NEED_SENDS, "no_duplicates":
+        assert found[name]["outcome"] == "unknown", found
+        assert 'a send has the id "proc1 1", and a delivery "1 1"' in found[name]["finding"], found
+
+    _, out, _ = compare({f"{name}.log": "\n".join(lines) for name, lines in logs.items()}, "--lines", COUNTED)
+    assert "no delivery matches a send" in out and "curl" not in out, out
+
+
+def test_sends_that_match_a_delivery_are_judged():
+    found = judge_logs(counted_logs(["proc1", "proc2"]), "--lines", COUNTED)
+    assert set(NEED_SENDS) <= holding(found), found
+
+    found = judge_logs(counted_logs(["proc1"]), "--lines", COUNTED)
+    assert "never delivered proc2 1" in found["delivery"]["story"], found
+
+
+def test_json_whose_sends_match_no_delivery_keeps_its_violation():
+    found = judge(text=log("a start; b start; a send a1; a deliver a2; b deliver a2; a stop; b stop"))
+    assert found["delivery"]["outcome"] == "violated", found
+
+
+def judge_ids(*messages):
+    """Both nodes deliver these pairs of an id and a sender."""
+    lines = [f"message {uuid} of {sender}" for uuid, sender in messages]
+    return judge_logs({"p1": lines, "p2": lines}, "--lines", r"message (?<uuid>\w+) of (?<sender>\w+)")
+
+
+def test_an_id_with_two_senders_is_named_so():
+    found = judge_ids((1, "ana"), (1, "bia"), (2, "ana"), (2, "bia"))
+    assert found["status"] == 1 and not found["problems"], found
+    for name in "no_duplicates", "no_creation":
+        assert found[name]["story"].endswith("the id 1 comes with two senders, ana and bia"), found
+
+    assert "violated" not in outcomes(judge_ids(("a1", "ana"), ("b1", "bia")))
+
+    found = judge_ids((1, "ana"), (1, "ana"))
+    assert (
+        "senders" not in found["no_duplicates"]["story"] and "each line twice" in found["problems"][0]
+    ), found
+
+
 # ---- screens, and times ----
 
 
