@@ -194,7 +194,7 @@ def test_the_race_by_hand_needs_no_restart():
         "docker compose exec guide lab lag 3000",
         "docker compose run --rm prompt node1",
         "docker compose run --rm prompt node2",
-        "docker compose run --rm core demo parte3 --short",
+        "docker compose -f short.yml up",
         "docker compose exec guide cat steps",
     ]
     assert not [line for line in commands_of("parte1", LAG_MS="3000") if " lag " in line]
