@@ -15,16 +15,21 @@
 #define MEMBERS  3
 #define REPLICAS (MEMBERS + 1) /* the last one is the guest */
 #define KEYS     6             /* more than the table has rows for */
-#define COPIES   (WRITES * REPLICAS * 2)
+#define COPIES   (WRITES * REPLICAS * (REPLICAS + 2))
+#define RESENDS  3 /* rounds, after the last write has arrived */
 
 enum rule {
     LAST_WRITER_WINS,
     FIFO_LAST_WRITER_WINS, /* it holds a write back, and may discard it as stale when its turn comes */
     SEQUENCER,
     SEQUENCER_WITHOUT_QUEUE, /* it discards an early number, and gets it again later */
+    GO_BACK_N,               /* the same with a single sender's counter, which the log does not show */
+    RELAY,                   /* last writer wins, and each replica passes its first copy on */
+    RESEND,                  /* last writer wins, and the senders repeat their writes for ever */
     NO_ORDER,                /* this rule and the following ones are wrong */
     NO_TIE_BREAK,
     FIFO,
+    DROP_EARLY, /* go-back-N whose sender repeats nothing */
     RULES
 };
 
@@ -55,8 +60,10 @@ struct run {
     int write_count;
     struct copy {
         int write, receiver;
+        int attempt;  /* from 0; in half of the runs of RESEND, the stamp has it */
     } copies[COPIES]; /* in transit */
     int copy_count;
+    int attempt; /* of the copy that a replica is receiving */
     struct replica replicas[REPLICAS];
 
     struct log_line_reader reader;
@@ -66,7 +73,7 @@ struct run {
 };
 
 static struct {
-    unsigned ticks, crosses, crosses_without_rows, doubts, guests;
+    unsigned ticks, crosses, crosses_without_rows, doubts, guests, discards, discards_without_rows;
 } seen;
 
 static bool is_correct(enum rule rule)
@@ -77,6 +84,16 @@ static bool is_correct(enum rule rule)
 static bool has_numbers(enum rule rule)
 {
     return rule == SEQUENCER || rule == SEQUENCER_WITHOUT_QUEUE;
+}
+
+static bool has_one_sender(enum rule rule)
+{
+    return rule == GO_BACK_N || rule == DROP_EARLY;
+}
+
+static bool lets_last_writer_win(enum rule rule)
+{
+    return !has_numbers(rule) && !has_one_sender(rule) && rule != NO_ORDER && rule != FIFO;
 }
 
 /* ---- checking the table ---- */
@@ -94,7 +111,8 @@ static bool members_agree(const struct run *run, int key)
            strcmp(run->replicas[0].store[key], run->replicas[2].store[key]) == 0;
 }
 
-/* Returns the sign of the line that names the key, or NULL. The keys are k0 to k5. */
+/* Returns the sign of the line that names the key, or NULL. "for now" stands for the sign of the lines with
+ * these words. The keys are k0 to k5. */
 static const char *read_verdict(const char *screen, int key)
 {
     static const char *const signs[] = {"✓", "✗", "…", "?"};
@@ -103,7 +121,7 @@ static const char *read_verdict(const char *screen, int key)
         struct text line = text_trim(text_take(&rest, '\n'));
         for (size_t i = 0; i < COUNT_OF(signs); i++) {
             if (text_skip(&line, signs[i]) && memmem(line.bytes, line.length, STRING_OF("k%d", key), 2)) {
-                return signs[i];
+                return memmem(line.bytes, line.length, "for now", strlen("for now")) ? "for now" : signs[i];
             }
         }
     }
@@ -127,16 +145,20 @@ static void check_table(struct run *run)
             }
         }
         seen.crosses_without_rows += strstr(run->screen, "✗ the replicas also differ") != NULL;
+        seen.discards_without_rows += strstr(run->screen, "for now, the replicas also differ") != NULL;
         seen.guests += strstr(run->screen, "guest also delivered") != NULL;
     }
     for (int key = 0; key < KEYS; key++) {
         bool is_tick = strcmp(run->verdicts[key], "✓") == 0;
         bool is_cross = strcmp(run->verdicts[key], "✗") == 0;
+        bool is_for_now = strcmp(run->verdicts[key], "for now") == 0;
+        require(run, !is_for_now || !members_agree(run, key), "equal values differ for now");
         require(run, !is_tick || members_agree(run, key), "different values have a tick");
         require(run, !is_cross || !members_agree(run, key), "equal values have a cross");
         require(run, !is_cross || !is_correct(run->rule), "a correct rule has a cross");
         seen.ticks += is_tick;
         seen.crosses += is_cross;
+        seen.discards += is_for_now;
         seen.doubts += strcmp(run->verdicts[key], "?") == 0;
     }
 }
@@ -147,10 +169,13 @@ static void check_end(const struct run *run)
     for (int key = 0; key < KEYS; key++) {
         const char *sign = run->verdicts[key];
         require(run, members_agree(run, key) || !is_correct(run->rule), "this test's own rule is wrong");
+        bool is_different = strcmp(sign, "✗") == 0 || strcmp(sign, "for now") == 0;
         require(run, strcmp(sign, "…") != 0, "a write is late, although all have arrived");
         if (!run->has_unknown_commands) {
             require(run, strcmp(sign, "?") != 0, "a known value is doubted");
-            require(run, members_agree(run, key) || strcmp(sign, "✗") == 0, "different values lack a cross");
+            require(run, members_agree(run, key) || is_different, "different values are not named");
+            require(run, strcmp(sign, "for now") != 0 || run->rule == NO_TIE_BREAK || run->rule == DROP_EARLY,
+                    "different orders lack a cross");
         }
     }
 }
@@ -179,6 +204,9 @@ static void log_step(struct run *run, int r, const char *event, int write)
     }
     if (has_numbers(run->rule)) {
         buffer_add_format(&fields, ",\"seq\":%d", write + 1);
+    }
+    if (run->rule == RESEND && run->seed % 2 == 0) {
+        buffer_add_format(&fields, ",\"stamp\":[%d]", run->attempt);
     }
     if (strcmp(event, "deliver") == 0) {
         buffer_add_format(&fields, ",\"ordem_local\":%d", ++run->replicas[r].deliveries);
@@ -210,7 +238,7 @@ static bool is_stale(const struct run *run, const struct replica *replica, const
 {
     const struct sent *known = replica->writers[sent->key];
 
-    if (known == NULL || has_numbers(run->rule) || run->rule == NO_ORDER || run->rule == FIFO) {
+    if (known == NULL || !lets_last_writer_win(run->rule)) {
         return false;
     }
     bool wins_tie = run->rule != NO_TIE_BREAK && sent->sender > known->sender;
@@ -221,7 +249,7 @@ static bool is_due(const struct run *run, const struct replica *replica, int wri
 {
     const struct sent *sent = &run->writes[write];
 
-    if (has_numbers(run->rule)) {
+    if (has_numbers(run->rule) || has_one_sender(run->rule)) {
         return write == replica->next_seq;
     }
     bool keeps_fifo = run->rule == FIFO || run->rule == FIFO_LAST_WRITER_WINS;
@@ -249,18 +277,34 @@ static void take_turn(struct run *run, int r, int write)
     }
 }
 
+static void broadcast(struct run *run, int write, int attempt)
+{
+    for (int r = 0; r < REPLICAS; r++) {
+        run->copies[run->copy_count++] = (struct copy){write, r, attempt};
+    }
+}
+
 static void receive(struct run *run, struct copy copy)
 {
     struct replica *replica = &run->replicas[copy.receiver];
     bool is_repeat = replica->is_done[copy.write] || replica->is_held[copy.write];
+    bool had_news = run->values->has_news;
 
+    run->attempt = copy.attempt;
     log_step(run, copy.receiver, "receive", copy.write);
+    if (run->rule == RELAY && !is_repeat) {
+        broadcast(run, copy.write, 0);
+    }
     replica->time = MAX(replica->time, run->writes[copy.write].time);
     if (is_repeat && run->rule != NO_ORDER) {
         log_step(run, copy.receiver, "discard", copy.write);
+        /* The guide prints only after a second without news. */
+        require(run, run->values->has_news == had_news, "a further copy is news");
     } else if (is_due(run, replica, copy.write)) {
         take_turn(run, copy.receiver, copy.write);
-    } else if (run->rule == SEQUENCER_WITHOUT_QUEUE) {
+    } else if (run->rule == DROP_EARLY) {
+        log_step(run, copy.receiver, "discard", copy.write);
+    } else if (run->rule == SEQUENCER_WITHOUT_QUEUE || run->rule == GO_BACK_N) {
         log_step(run, copy.receiver, "discard", copy.write);
         run->copies[run->copy_count++] = copy;
     } else {
@@ -275,7 +319,7 @@ static void receive(struct run *run, struct copy copy)
 
 static void send_write(struct run *run)
 {
-    int sender = (int)random_below(&run->random, MEMBERS);
+    int sender = has_one_sender(run->rule) ? 0 : (int)random_below(&run->random, MEMBERS);
     uint64_t choice = run->has_unknown_commands ? random_below(&run->random, 12) : 11;
     uint64_t keys = run->seed % 3 == 0 ? 2 : KEYS; /* with two, more writes race */
 
@@ -304,6 +348,18 @@ static void pass_a_copy(struct run *run)
     receive(run, copy);
 }
 
+static void resend_all_writes(struct run *run)
+{
+    for (int attempt = 1; attempt <= RESENDS; attempt++) {
+        for (int write = 0; write < WRITES; write++) {
+            broadcast(run, write, attempt);
+        }
+        while (run->copy_count > 0) {
+            pass_a_copy(run);
+        }
+    }
+}
+
 /* Last writer wins needs commands that replace the value, so its runs have only SETs. */
 static void play(enum rule rule, uint64_t seed)
 {
@@ -330,6 +386,9 @@ static void play(enum rule rule, uint64_t seed)
     }
     check_table(&run);
     check_end(&run);
+    if (rule == RESEND) {
+        resend_all_writes(&run);
+    }
     replica_values_free(run.values);
     free(run.values);
     log_line_reader_free(&run.reader);
@@ -339,14 +398,14 @@ static void no_verdict_on_a_key_is_false_under_any_rule(void **state)
 {
     (void)state;
     for (enum rule rule = 0; rule < RULES; rule++) {
-        seen.ticks = seen.crosses = seen.guests = 0;
+        seen.ticks = seen.crosses = seen.guests = seen.discards = 0;
         for (uint64_t seed = 1; seed <= SEEDS; seed++) {
             play(rule, seed);
         }
         assert_true(seen.ticks > SEEDS && seen.guests > SEEDS);
-        assert_true(is_correct(rule) || seen.crosses > 0);
+        assert_true(has_one_sender(rule) ? seen.discards > SEEDS : is_correct(rule) || seen.crosses > 0);
     }
-    assert_true(seen.doubts > 0 && seen.crosses_without_rows > 0);
+    assert_true(seen.doubts > 0 && seen.crosses_without_rows > 0 && seen.discards_without_rows > 0);
 }
 
 UNIT_MAIN(cmocka_unit_test(no_verdict_on_a_key_is_false_under_any_rule))

@@ -408,6 +408,64 @@ def test_a_discarded_write_is_not_late():
         guide.ends_with("x is 1  x is 1  x is 1", AGREE)
 
 
+def test_two_writes_with_one_number_get_a_cross():
+    """Two processes number the writes. Each node delivers one #1, and discards the other."""
+    with played() as guide:
+        for name, (first, second) in zip(NODES, ("12", "21", "12")):
+            guide.log(guide.delivery(name, "x", first, seq=1))
+            guide.log(guide.step(name, "discard", "x", second, seq=1))
+        guide.ends_with("x is 1  x is 2  x is 1", "✗ the replicas differ on x")
+
+
+def test_a_write_that_only_one_side_has_discarded_differs_for_now():
+    """Go-back-N delivers a later copy. A rule that drops the write has the same log until then."""
+    for_now = "… x differs for now: node2 has discarded x = 2"
+    with played() as guide:
+        guide.deliver("x", "12", "", "12")
+        guide.log(guide.step("node2", "discard", "x", "2"))
+        guide.ends_with("x is 2  x is not set  x is 2", for_now)
+        guide.deliver("x", "", "1")
+        guide.log(*(guide.delivery(name, f"k{key}", "a") for key in range(70) for name in NODES))
+        guide.ends_with(for_now, *(agree(f"k{key}") for key in range(67, 70)))
+        guide.deliver("x", "", "2")
+        guide.ends_with("x is 2  x is 2  x is 2", AGREE)
+
+        guide.deliver("x", "3")
+        guide.log(*(guide.step(name, "discard", "x", "3") for name in NODES[1:]))
+        guide.ends_with("… x differs for now: node2, node3 have discarded x = 3")
+
+
+def test_a_replica_that_discards_an_older_write_is_not_blamed_for_a_late_one():
+    with played() as guide:
+        guide.deliver("x", "2", "1", "2")
+        guide.log(*(guide.step(name, "discard", "x", "1") for name in ("node1", "node3")))
+        guide.ends_with("x is 2  x is 1  x is 2", "… node2 has not delivered x = 2")
+
+
+def test_the_copies_of_a_relay_or_a_retry_get_no_row_and_do_not_delay_the_table():
+    with played() as guide:
+        orders = zip(NODES, ("12", "21", "12"))
+        deliveries = [guide.delivery(name, "x", value) for name, order in orders for value in order]
+        copies = [guide.step(name, "discard", "x", value) | UNDER_LOAD for name in NODES for value in "12"]
+        guide.log(*deliveries, *copies * 4)
+        guide.ends_with(
+            "node1  node2  node3",
+            "deliver x = 1  deliver x = 2  deliver x = 1",
+            "deliver x = 2  deliver x = 1  deliver x = 2",
+            "x is 2  x is 1  x is 2",
+            DIFFER,
+        )
+
+
+def test_the_discard_of_a_second_form_counts_if_another_replica_holds_that_form():
+    with played() as guide:
+        discards = [guide.step(name, "discard", "x", "1") for name in NODES[1:]]
+        guide.log(*discards, guide.delivery("node1", "x", "1", stamp=[1]))
+        guide.ends_with("… node2, node3 have not delivered x = 1")
+        guide.log(guide.step("node2", "discard", "x", "1", stamp=[1]))
+        guide.ends_with("… x differs for now: node2 has discarded x = 1")
+
+
 def test_the_discard_of_another_form_of_a_write_is_no_divergence():
     """node1 numbers the writes, and the other nodes discard each copy that has no number yet."""
     for number in {"seq": 1}, {"stamp": [1]}:
@@ -491,7 +549,31 @@ def test_a_write_is_known_by_its_id():
     with played() as guide:
         guide.deliver("x", "12", "12", "12")
         guide.log(*(guide.delivery(name, "x", "1", message_uuid="third") for name in NODES[:2]))
-        guide.ends_with("x is 1  x is 1  x is 2", "… node3 has not delivered x = 1")
+        guide.ends_with("x is 1  x is 1  x is 2", "… node3 has not delivered the latest x = 1")
+
+
+def test_of_two_equal_writes_the_line_names_the_one_that_is_lacking():
+    with played() as guide:
+        guide.log(guide.delivery("node1", "x", "1", message_uuid="first"))
+        guide.deliver("x", "1", "1", "1")
+        guide.log(guide.delivery("node2", "x", "1", message_uuid="first"))
+        guide.ends_with("x is 1  x is 1  x is 1", "… node3 has not delivered an earlier x = 1")
+
+
+def test_a_string_differs_from_the_number_that_it_spells():
+    with played() as guide:
+        orders = zip(NODES, (["1", 1], [1, "1"], ["1", 1]))
+        guide.log(*(guide.delivery(name, "x", value) for name, order in orders for value in order))
+        guide.deliver("y", [1], [1], [1])
+        guide.deliver("z", "1", "1", "1")
+        guide.ends_with(
+            'x is 1  x is "1"  x is 1',
+            "y is 1  y is 1  y is 1",
+            "z is 1  z is 1  z is 1",
+            DIFFER,
+            agree("y"),
+            agree("z"),
+        )
 
 
 def test_a_repeated_delivery_is_not_called_another_order():
@@ -503,6 +585,9 @@ def test_a_repeated_delivery_is_not_called_another_order():
     with played() as guide:
         guide.deliver("x", "122", "211", "12")
         guide.ends_with("x is 2  x is 1  x is 2", DIFFER)
+    with played() as guide:  # node2's first x = 1 has no row
+        guide.deliver("x", "12345678", "123456781", "12345678")
+        guide.ends_with("x is 8  x is 1  x is 8", MORE_STEPS, "✗ the replicas differ on x")
 
 
 def test_of_two_late_replicas_the_one_with_the_stale_value_is_named():
@@ -743,6 +828,17 @@ def test_the_table_and_the_next_step_come_again_after_the_lines_about_clocks():
         assert counts() == (1, 1)
         guide.log(clock_round)
         wait_until(lambda: counts() == (2, 2), guide.text)
+
+        guide.log(clock_round)  # on a slow network, every round corrects the clocks
+        guide.await_reaction()
+        assert counts() == (2, 2)
+        guide.elect("server1")
+        guide.log(clock_round)
+        wait_until(lambda: counts() == (3, 3), guide.text)
+        guide.stop("server2")
+        guide.start("server2")
+        guide.log(clock_round)
+        wait_until(lambda: counts() == (4, 4), guide.text)
 
 
 def test_bots_and_the_posts_of_an_earlier_start_get_no_table():
