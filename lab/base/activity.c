@@ -46,23 +46,35 @@ static int64_t ended_children_ms(struct text stat)
     return (user + system) * 1000 / sysconf(_SC_CLK_TCK);
 }
 
-static bool has_runnable_thread(int pid)
+/* Returns false if the thread has ended. */
+static bool is_in_state(const char *stat_path, const char *states)
 {
     enum { STATE = 3 };
-    DIR *threads = opendir(PATH_OF("/proc/%d/task", pid));
     struct buffer stat = {0};
+
+    file_read(stat_path, FILE_MAX, &stat);
+    bool is_in = text_is_one_of(stat_field(buffer_text(&stat), STATE), states);
+    buffer_free(&stat);
+    return is_in;
+}
+
+bool activity_is_in_state(int pid, const char *states)
+{
+    return is_in_state(PATH_OF("/proc/%d/stat", pid), states);
+}
+
+static bool has_runnable_thread(int pid)
+{
+    DIR *threads = opendir(PATH_OF("/proc/%d/task", pid));
     bool is_runnable = false;
 
     for (struct dirent *thread; threads != NULL && !is_runnable && (thread = readdir(threads)) != NULL;) {
-        buffer_clear(&stat);
-        file_read(PATH_OF("/proc/%d/task/%s/stat", pid, thread->d_name), FILE_MAX, &stat);
-        is_runnable =
-            thread->d_name[0] != '.' && text_is_one_of(stat_field(buffer_text(&stat), STATE), "R D");
+        is_runnable = thread->d_name[0] != '.' &&
+                      is_in_state(PATH_OF("/proc/%d/task/%s/stat", pid, thread->d_name), "R D");
     }
     if (threads != NULL) {
         closedir(threads);
     }
-    buffer_free(&stat);
     return is_runnable;
 }
 

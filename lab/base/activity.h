@@ -16,4 +16,8 @@ struct activity {
  * or a launcher. */
 void activity_add(struct activity *activity, int pid);
 
+/* Only for Linux. Returns true if the process's main thread is in one of these states of proc(5), as in "D
+ * T". It may sleep (S), be runnable (R), wait for a disk (D) or be stopped (T). */
+bool activity_is_in_state(int pid, const char *states);
+
 #endif
