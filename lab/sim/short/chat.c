@@ -5,7 +5,8 @@
  *
  *   - While at most one server is dead or cut off, a post is acknowledged within a minute.
  *   - In the end, the history has each acknowledged post once, and after those that were acknowledged before
- *     it was typed. */
+ *     it was typed.
+ *   - A post with the text of an earlier one is a new post. */
 #include "lab/sim/short/chat.h"
 
 #include <sys/param.h> /* MAX, MIN */
@@ -282,6 +283,24 @@ static void begin(void)
     }
 }
 
+static void read_history(const char *channel)
+{
+    if (!recorder.failed) {
+        clients_ask_for_history(channel);
+        await_answers();
+    }
+}
+
+/* A server that recognizes a repeated request by its text, and not by its id, loses this post. */
+static void post_same_text(void)
+{
+    const char *channel = clients_post_again();
+
+    await_answers();
+    pass_time(1000 * MS, NULL);
+    read_history(channel);
+}
+
 /* Heals all faults, reads the history and posts once more. It waits a second before the read, so that of two
  * primaries only one remains. */
 static void end_calmly(void)
@@ -292,17 +311,16 @@ static void end_calmly(void)
     heal();
     await_answers();
     pass_time(1000 * MS, NULL);
-    if (!recorder.failed) {
-        clients_ask_for_history(USUAL_CHANNEL);
-        await_answers();
-    }
-    if (!recorder.failed && condition_holds(CONDITION_SEVERAL_NAMES)) {
-        clients_ask_for_history(OTHER_CHANNEL);
-        await_answers();
+    read_history(USUAL_CHANNEL);
+    if (condition_holds(CONDITION_SEVERAL_NAMES)) {
+        read_history(OTHER_CHANNEL);
     }
     if (!recorder.failed) {
         clients_post(0);
         await_answers();
+    }
+    if (!recorder.failed && condition_holds(CONDITION_SAME_TEXT) && clients_can_post(0)) {
+        post_same_text();
     }
 }
 

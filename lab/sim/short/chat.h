@@ -47,6 +47,9 @@ bool clients_can_post(unsigned client);
 void clients_post(unsigned client);
 void clients_ask_for_history(const char *channel);
 
+/* The user of the first or of the last post types its text again. Returns its channel. No post may follow. */
+const char *clients_post_again(void);
+
 /* Returns the time at which a client asks again, or NO_TIMER if all have their answers. */
 uint64_t clients_next_asking_us(void);
 void clients_ask_again(void);

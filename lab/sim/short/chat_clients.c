@@ -21,8 +21,9 @@ struct client {
 
 struct post {
     unsigned client;
-    uint32_t earlier; /* a bit for each post that was acknowledged before this one was typed */
-    size_t moment;    /* of its OK, and until then of its typing; for recorder_cite */
+    unsigned original; /* the first post with its text; mostly its own index */
+    uint32_t earlier;  /* a bit for each post that was acknowledged before this one was typed */
+    size_t moment;     /* of its OK, and until then of its typing; for recorder_cite */
 };
 
 static struct chat {
@@ -40,13 +41,19 @@ void clients_begin(void)
 
 static char text_of_post(unsigned post)
 {
-    return (char)('A' + post);
+    return (char)('A' + chat.posts[post].original);
+}
+
+/* True if the post repeats the text of an earlier one. */
+static bool is_second(unsigned post)
+{
+    return chat.posts[post].original != post;
 }
 
 static const char *channel_of(unsigned request)
 {
     if (request < HISTORY) {
-        return conditions_channel(request);
+        return conditions_channel(chat.posts[request].original);
     }
     return request == HISTORY ? USUAL_CHANNEL : OTHER_CHANNEL;
 }
@@ -66,14 +73,19 @@ static uint32_t posts_of_channel(const char *channel)
     return posts;
 }
 
-/* Returns post_count for a post that no client has typed. */
-static unsigned post_in(const cJSON *item)
+/* Returns post_count for a post that no client has typed. `listed` has a bit for each earlier item's post. */
+static unsigned post_in(const cJSON *item, uint32_t listed)
 {
     const char *text = content_string(item, "message");
     unsigned post = conditions_number_of(text);
 
-    if (post >= chat.post_count || strcmp(text, conditions_text(post)) != 0) {
+    if (post >= chat.post_count || is_second(post) || strcmp(text, conditions_text(post)) != 0) {
         return chat.post_count;
+    }
+    unsigned last = chat.post_count - 1; /* no other post repeats a text */
+
+    if ((listed & 1U << post) != 0 && chat.posts[last].original == post) {
+        post = last;
     }
     bool has_its_user = strcmp(content_string(item, "user"), client_names[chat.posts[post].client]) == 0;
     return has_its_user ? post : chat.post_count;
@@ -96,7 +108,7 @@ static void judge_history(const cJSON *answer, const char *server, const char *c
 
     cJSON_ArrayForEach(item, items)
     {
-        unsigned post = post_in(item);
+        unsigned post = post_in(item, listed);
 
         if (post == chat.post_count) {
             char text[CONTENT_WORDS_SIZE];
@@ -116,8 +128,10 @@ static void judge_history(const cJSON *answer, const char *server, const char *c
         }
         if ((listed & 1U << post) != 0) {
             cite_with_history(post);
-            recorder_violation(FAILURE_DISAGREEMENT, _("The history of %s has the post %c twice"), server,
-                               text_of_post(post));
+            recorder_violation(FAILURE_DISAGREEMENT,
+                               is_second(post) ? _("The history of %s has the second post %c twice")
+                                               : _("The history of %s has the post %c twice"),
+                               server, text_of_post(post));
         }
         if ((chat.posts[post].earlier & of_channel & ~listed) != 0 && too_early == POSTS_MAX) {
             too_early = post;
@@ -128,7 +142,9 @@ static void judge_history(const cJSON *answer, const char *server, const char *c
         unsigned lost = (unsigned)__builtin_ctz(chat.acknowledged & of_channel & ~listed);
         cite_with_history(lost);
         recorder_violation(FAILURE_DISAGREEMENT,
-                           _("The post %c was acknowledged, but the history of %s lacks it"),
+                           is_second(lost)
+                               ? _("The second post %c was acknowledged, but the history of %s lacks it")
+                               : _("The post %c was acknowledged, but the history of %s lacks it"),
                            text_of_post(lost), server);
     } else if (too_early != POSTS_MAX) {
         cite_with_history(too_early);
@@ -212,7 +228,7 @@ static char *write_request(unsigned request)
     cJSON_AddNumberToObject(data, "clock", 1);
     cJSON_AddStringToObject(data, "request_id", STRING_OF("00000000-0000-4000-8000-%012u", request + 1));
     if (request < HISTORY) {
-        cJSON_AddStringToObject(data, "message", conditions_text(request));
+        cJSON_AddStringToObject(data, "message", conditions_text(chat.posts[request].original));
     }
     char *json = cJSON_PrintUnformatted(message);
     cJSON_Delete(message);
@@ -257,16 +273,31 @@ bool clients_can_post(unsigned client)
     return chat.clients[client].request == NO_REQUEST && chat.post_count + 1 < POSTS_MAX;
 }
 
-void clients_post(unsigned client)
+static void type_post(unsigned client, unsigned original)
 {
     const char *name = client_names[client];
     char words[CONTENT_WORDS_SIZE];
 
-    TELL(name, _("%s types the post %s"), name, content_quote(conditions_text(chat.post_count), words));
+    TELL(name, _("%s types the post %s"), name, content_quote(conditions_text(original), words));
     chat.posts[chat.post_count] =
-        (struct post){client, .earlier = chat.acknowledged, .moment = recorder_now()};
+        (struct post){client, original, .earlier = chat.acknowledged, .moment = recorder_now()};
     chat.clients[client].request = chat.post_count++;
     ask(client);
+}
+
+void clients_post(unsigned client)
+{
+    type_post(client, chat.post_count);
+}
+
+/* The first post may be older than a restart, and a server may compare a request only with the last one. */
+const char *clients_post_again(void)
+{
+    bool takes_first = random_mix(world.run->seed, POSTS_MAX) % 2 == 0;
+    unsigned original = takes_first ? 0 : chat.post_count - 1;
+
+    type_post(chat.posts[original].client, original);
+    return channel_of(original);
 }
 
 void clients_ask_for_history(const char *channel)
@@ -296,7 +327,9 @@ void clients_fail_with_stall(void)
         recorder_violation(FAILURE_STALL, _("No server answers the request for the history within a minute"));
     } else {
         recorder_cite(chat.posts[request].moment);
-        recorder_violation(FAILURE_STALL, _("No server acknowledges the post %c within a minute"),
+        recorder_violation(FAILURE_STALL,
+                           is_second(request) ? _("No server acknowledges the second post %c within a minute")
+                                              : _("No server acknowledges the post %c within a minute"),
                            text_of_post(request));
     }
 }

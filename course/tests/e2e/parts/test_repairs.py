@@ -123,6 +123,20 @@ def long_each_mistake_is_found():
     assert missed == [], missed
 
 
+def long_no_set_is_typed_again_at_a_level_at_which_no_set_follows():
+    numbering = 'command_set_number(command, "seq", ++last_seq);'
+    check = """static char seen[256];
+        if (seen[(unsigned char)command_string(command, "value")[0]]++ > 0) { return; }"""
+    model = patched(model_of("parte3", "catch-up"))
+    assert model.count(numbering) == 1
+    with scratch_folder() as folder:
+        source = Path(folder, "short.c")
+        source.write_text(model.replace(numbering, check + numbering))
+        for level, expected in (("catch-up", 0), ("order", 1)):
+            status, out, err = try_in_clone("parte3", "--rule", str(source), "--level", level, TRY_RUNS="400")
+            assert status == expected, out + err
+
+
 def long_edited_copies_of_1_6_0_get_the_verdicts_in_their_names():
     wrong = [patch.name for patch in RELEASED if is_refuted(patch) == (".right" in patch.name)]
     assert wrong == [], wrong
