@@ -11,9 +11,39 @@
  * texts would take quadratic time in an export of all events. */
 #define NEIGHBOURS 200
 
+/* A command as a clause shows it. */
+struct mention {
+    uint32_t command;
+    const struct command_record *record; /* NULL if the part of the clause is no command */
+};
+
+static struct mention mention_in(const struct history *history, const struct sentence_part *part)
+{
+    if (part->describe == describe_command) {
+        return (struct mention){part->number, &history->commands[part->number]};
+    }
+    if (part->describe == describe_logged) {
+        return (struct mention){history->events[part->number].command,
+                                history_command_at(history, part->number)};
+    }
+    return (struct mention){0};
+}
+
+/* True for two commands that a reader would take for one. A command without content is shown by its id. */
+static bool look_alike(struct mention one, struct mention other)
+{
+    if (one.record == NULL || one.command == other.command || !command_has_content(one.record)) {
+        return false;
+    }
+    return one.record->type_name == other.record->type_name && one.record->key == other.record->key &&
+           one.record->value == other.record->value;
+}
+
 void sentence_add_parts(struct buffer *out, const struct history *history, const char *clause,
                         const struct sentence_part *parts)
 {
+    struct mention previous = {0};
+
     for (const char *c = clause; *c != '\0'; c++) {
         if (*c != '{') {
             buffer_add_char(out, *c);
@@ -24,6 +54,11 @@ void sentence_add_parts(struct buffer *out, const struct history *history, const
             part->describe(out, history, part->number);
         } else {
             buffer_add_text(out, part->text);
+        }
+        struct mention mention = mention_in(history, part);
+        if (mention.record != NULL) {
+            buffer_add_string(out, look_alike(previous, mention) ? _(" (with another id)") : "");
+            previous = mention;
         }
         c += 2;
     }

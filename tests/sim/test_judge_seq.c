@@ -145,8 +145,23 @@ static void a_delivery_among_numbered_ones_must_have_a_number(void **state)
     made_end(&made);
 }
 
+static void two_commands_that_look_the_same_are_told_apart(void **state)
+{
+    (void)state;
+    const struct made_command rebuilt = {2, "node1", "x", "a", 1};
+    struct made_logs made;
+
+    begin(&made);
+    made_deliver(&made, "node1", &a1);
+    made_deliver(&made, "node2", &rebuilt);
+    made_expect_violated(&made, GUARANTEE_GAP_FREE,
+                         "number 1 is SET x=\"a\" at node1 and SET x=\"a\" (with another id) at node2");
+    made_end(&made);
+}
+
 UNIT_MAIN(cmocka_unit_test(a_command_must_not_have_two_numbers),
           cmocka_unit_test(a_number_must_not_have_two_commands),
+          cmocka_unit_test(two_commands_that_look_the_same_are_told_apart),
           cmocka_unit_test(a_number_in_a_clients_answer_counts),
           cmocka_unit_test(a_number_that_no_node_received_may_be_used_again),
           cmocka_unit_test(an_older_epoch_must_not_follow_a_newer_one),
