@@ -6,7 +6,7 @@
 #include "lab/plan/run_options.h"
 
 /* Executes a run, with a progress bar on a terminal. Returns 0, RUN_INTERRUPTED or an error. All its
- * processes have ended by then. */
-int run_part(const struct run_options *options, struct error *error);
+ * processes have ended by then. Sets `was_staged` in the options. */
+int run_part(struct run_options *options, struct error *error);
 
 #endif
