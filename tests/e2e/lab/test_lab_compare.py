@@ -171,8 +171,8 @@ def code_of(page, language):
 
 
 def test_the_program_in_the_documentation_writes_a_log_that_can_be_judged():
-    program_text = code_of("logs.md", "python")
-    assert program_text == code_of("logs.pt-BR.md", "python") and program_text.count("\n") <= 20
+    program_text = code_of("logs-reference.md", "python")
+    assert program_text == code_of("logs-reference.pt-BR.md", "python") and program_text.count("\n") <= 20
     with scratch_folder() as folder:
         subprocess.run([sys.executable, "-c", program_text], cwd=folder, check=True)
         status, out, err = lab("compare", folder)
@@ -187,15 +187,9 @@ def test_the_program_in_the_documentation_writes_a_log_that_can_be_judged():
 
 
 def test_foreign_lines_are_judged_and_the_exit_status_follows_the_expected_guarantees():
-    pattern = re.search("--lines '(.*)' my.log", code_of("logs.md", "sh")).group(1)
-    lines = [
-        "10:00:01 a sends 1: x=1",
-        "10:00:01 a applies 1: x=1",
-        "10:00:01 b sends 2: x=2",
-        "10:00:01 b applies 2: x=2",
-        "10:00:02 a applies 2: x=2",
-        "10:00:02 b applies 1: x=1",
-    ]
+    page = Path(ROOT, "docs/logs.md").read_text(encoding="utf-8")
+    pattern = re.search("--lines '(.*)' my.log", page).group(1)
+    lines = re.search(r"`my.log` has these lines:\n\n```\n(.*?)```", page, re.DOTALL).group(1).splitlines()
 
     with scratch_folder() as folder:
         with open(f"{folder}/my.log", "w", encoding="utf-8") as file:

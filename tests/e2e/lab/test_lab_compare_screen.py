@@ -13,6 +13,7 @@ from ordem import ROOT, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from tap import main
 from terminal import Terminal
+from test_lab_compare import code_of
 from test_lab_compare_cases import judge, log
 
 LANGUAGES = ("C.UTF-8", "pt_BR.UTF-8")
@@ -63,6 +64,15 @@ def test_a_race_fits_on_one_screen_unless_all_is_asked_for():
         for title in "causal order", "total order", "convergence":
             assert f"✗ {title}: " in everything, everything
         assert lab("compare", folder, "--all") == lab("compare", folder)
+
+
+def test_the_smallest_log_of_the_manual_gives_the_screen_of_its_page():
+    for language, page in zip(LANGUAGES, ("logs.md", "logs.pt-BR.md")):
+        with scratch_folder() as folder:
+            Path(folder, "my.jsonl").write_text(code_of(page, "json"))
+            assert code_of(page, "sh") == "build/lab compare my.jsonl\n"
+            rows = at_terminal("compare", f"{folder}/my.jsonl", language=language)
+        assert "\n".join(rows).startswith(code_of(page, "text")), rows
 
 
 def test_many_violations_and_warnings_fit_on_one_screen():
