@@ -85,7 +85,7 @@ MOVED_MEMBER = Excuse(MACHINES, "treat it as crashed", "has lost the address", s
 # ---- lost data ----
 
 # A node of Parte 2 cannot know what it has lost, so it logs only its start.
-RESTARTED_NODE = Excuse(PARTE2, "Restart a node: it diverges", '"event":"start"')
+RESTARTED_NODE = Excuse(PARTE2, "A node that restarts has lost its data", '"event":"start"')
 SKIPPED_GAP = Excuse(
     RECOVERY,
     "| All nodes and the sequencer restart after more than",

@@ -262,7 +262,7 @@ class Student:
                 self.change_folder(self.clone)  # "as `mutex.py` in the top folder, and try it there"
                 self.save(self.folder / "mutex.py", block)
             elif kind == "sh" and block != "make demo\nmake test\n":  # docker_lab.py runs the demo
-                assert "build/lab" not in block or f"`{lab}` for `build/lab`" in readme
+                assert "build/lab" not in block or re.search(f"`{lab}` (for|in place of) `build/lab`", readme)
                 if "`make` is optional" in readme:
                     block = block.replace("make parte1 && ", "")
                 for line in block.splitlines():

@@ -200,6 +200,14 @@ def test_the_race_by_hand_needs_no_restart():
     assert not [line for line in commands_of("parte1", LAG_MS="3000") if " lag " in line]
 
 
+def test_each_parts_page_gives_the_guides_recipe():
+    for page in Path(ROOT).glob("parte*/README*.md"):
+        part = page.parent.name.split("-")[0]
+        block = re.search(rf"^make {part} && docker compose up\n(.*?)```", page.read_text(), re.S | re.M)
+        recipe = [line for line in commands_of(part) if re.search(" (lag|prompt)", line)]
+        assert block[1].splitlines() == recipe, page
+
+
 def test_no_step_composes_the_users_up_command():
     for part in arguments_by_part():
         assert not [line for line in commands_of(part, ACCOUNTS="passwords") if " up" in line]
@@ -298,7 +306,7 @@ def test_the_last_command_shows_the_steps_alone():
 def test_each_write_by_curl_has_its_own_id():
     (command,) = [line for line in commands_of("paxos") if line.startswith("curl ")]
     for page in "README.md", "README.pt-BR.md":
-        assert command.replace(":8002", ":8001") in (Path(ROOT) / "paxos" / page).read_text()
+        assert command in (Path(ROOT) / "paxos" / page).read_text()
     script = f'RANDOM=1; date() {{ echo 7; }}; curl() {{ echo "$4"; }}; {command}; {command}'
     first, second = map(json.loads, subprocess.check_output(["bash", "-c", script]).splitlines())
     assert (first["clientId"], first["timestamp"]) != (second["clientId"], second["timestamp"])

@@ -80,7 +80,7 @@ def follow_recipe(page, folder, stack, start_broker, victim):
 def check_recipe(part, start_broker):
     """Follows the recipe twice in one folder, and then with kill -9."""
     (path,) = Path(ROOT).glob(f"{part}-*/README.md")
-    page = path.read_text(encoding="utf-8").split("\n### Without Docker\n")[1]
+    page = path.read_text(encoding="utf-8").split("\n### Start each process by hand\n")[1]
     with scratch_folder() as folder:
         Path(folder, "build").mkdir()
         for name in (part, "lab"):

@@ -165,7 +165,7 @@ def test_every_line_is_answered_as_the_page_says():
 def follow_recipe(cluster, kills):
     """Returns the result of the recipe's `lab compare`."""
     page = pathlib.Path(ROOT, "paxos/README.md").read_text(encoding="utf-8")
-    section = page.split("\n### Without Docker\n")[1].split("\n## ")[0]
+    section = page.split("\n### Start each process by hand\n")[1].split("\n#")[0]
     section = re.sub(r"\b8\d0\d\b", lambda port: str(cluster.ports[int(port[0])]), section)
     section = re.sub(r"build/(paxos|lab) ", lambda name: program(name[1]) + " ", section)
     lists = dict(re.findall(r"^export (\w+)=(.*)", section, re.M))
