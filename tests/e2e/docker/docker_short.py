@@ -1,0 +1,128 @@
+#!/usr/bin/python3
+"""`docker compose -f short.yml up` in parts 1 to 4: the race, a student's edits, and a restart.
+
+Prints TAP. `make test-docker` runs it; FOLDERS=parte1,parte3 selects folders, and STARTS=10 repeats each race.
+It is skipped without Docker and Compose v2.
+"""
+import contextlib
+import os
+import re
+import sys
+
+from containers import check, comment, eventually, fresh_clone, main, other_user
+from short_group import UP, ShortGroup
+
+ENGLISH, PORTUGUESE = "LANG=C.UTF-8", "LANG=pt_BR.UTF-8"
+DIFFER = "✗ the replicas differ on x: same writes, different orders"
+# What `up` must show in each folder: the sign of its verdict, and a pattern for the cause.
+LESSONS = {
+    "parte1-multicast": ("✗", r"\|   \w+ x = 1 +\w+ x = 2 .*\n.*\|   \w+ x = 2 +\w+ x = 1 "),
+    "parte2-multipub": ("✗", r"\|   \w+ x = 1 +\w+ x = 2 .*\n.*\|   \w+ x = 2 +\w+ x = 1 "),
+    "parte3-sequencer": ("✓", r"^guide-1 .* (hold|retém) +#2 x = "),
+    "parte4-leader": ("✓", r"^follower1-1 +\| (Only the leader accepts|Só o líder aceita) SET"),
+}
+START = "    node_start(argc, argv, roles);\n"
+COUNT_STARTS = """    FILE *starts = fopen("starts", "a");
+    fputc('.', starts);
+    printf("start number %ld\\n", ftell(starts));
+    fclose(starts);
+"""
+
+
+@contextlib.contextmanager
+def edited(group, old, new):
+    """Edits short.c as some editors on Windows do: a new file with CRLF replaces the old one."""
+    source = group.folder / "short.c"
+    original = source.read_text()
+    assert old in original
+    saved = source.with_name("short.c.new")
+    saved.write_text("#include <stdio.h>\n" + original.replace(old, new), newline="\r\n")
+    saved.replace(source)
+    yield
+    source.write_text(original)
+
+
+def check_screen(group, name, passed):
+    wrapped = group.wrapped_lines()
+    check(f"{group.folder.name}: {name}", passed and not wrapped, "\n".join([group.up.text(), *wrapped]))
+
+
+def shows_the_lesson(group):
+    """Every race but the first begins in the containers of the one before, or in another language."""
+    sign, cause = LESSONS[group.folder.name]
+    repetitions = int(os.environ.get("STARTS", "2"))
+    for group.settings in [PORTUGUESE] + [ENGLISH] * repetitions:
+        has_sign = group.race() == sign
+        has_cause = re.search(cause, group.up.text(), re.M)
+        is_whole = re.match(r"(node1|leader)  .*\n(.*\n)+[✓✗] .*(\n.*)?\Z", group.last_table())
+        check_screen(group, f"{group.settings}: {sign}, and its cause", has_sign and has_cause and is_whole)
+    comment(group.up.text())
+
+    status, output = group.run("run --rm compare")
+    check_screen(group, "compare agrees with the guide", status == (1 if sign == "✗" else 0))
+    _, ports = group.run("ps --format '{{.Ports}}'")
+    check("no port is published", "->" not in ports, ports + output)
+
+
+def shows_the_first_edit(group):
+    with edited(group, "keyboard_open(submit)", "keyboard_open(sequence)"):
+        for group.settings in PORTUGUESE, ENGLISH:
+            differs = group.race() == "✗" and re.search(r"(discard|descarta) #1 x = 2", group.last_table())
+            check_screen(group, f"{group.settings}: the README's edit gets a ✗", differs)
+            comment(group.up.text())
+
+
+def survives_a_restart(group):
+    with edited(group, START, START + COUNT_STARTS):
+        group.race()
+        group.run("kill leader")
+        group.run("start leader")
+        check_screen(group, "attach works after a restart", group.type_at("leader", "SET y 3") == "null")
+        discard = r"^follower2-1 +\| discard  #1 SET y \"3\""
+        check_screen(group, "the leader types no second SET x 1", group.sees(discard))
+        check("the file has survived the kill", "start number 2" in group.run("logs leader")[1])
+
+        group.race()
+        starts = re.findall(r"start number (\d)", group.up.output())
+        check_screen(group, "a new race starts without files", starts == ["1"] * 3)
+
+
+def explains_mistakes(group):
+    delivery = "    node_deliver(command);\n"
+    with edited(group, delivery, "    node_deliver(comand);\n"):
+        group.start()
+        has_message = re.search(r"short.c:\d+:\d+: error: .*comand", group.up.output())
+        check("a compile error ends `up`", has_message and group.up.status(), group.up.output()[-3000:])
+
+    with edited(group, delivery, "    *(volatile int *)0 = 1;\n"):
+        group.start()
+        report = r"^node3-1 +\| node3 crashed .*\n(.*\n)*.*\|   docker compose run --rm core try parte1 --short"
+        check_screen(group, "a crash names the node and the next command", group.sees(report))
+        comment(group.up.text())
+
+    with edited(group, "    multicast_send(command);\n", '    puts("not sent");\n'):
+        group.start(f"{UP} | tee ../up.txt")
+        saved = group.folder.parent / "up.txt"
+        check("a pipe gets what the program prints", eventually(lambda: "| not sent" in saved.read_text()))
+        _, output = group.run("run --rm compare")
+        check("compare suggests no demo, which this group lacks", "?" in output and "demo" not in output, output)
+
+
+def story():
+    chosen = tuple(os.environ.get("FOLDERS", "").split(","))
+    further = {
+        "parte1-multicast": explains_mistakes,
+        "parte3-sequencer": shows_the_first_edit,
+        "parte4-leader": survives_a_restart,
+    }
+    with fresh_clone(other_user()) as clone:
+        for folder in LESSONS:
+            if folder.startswith(chosen):
+                with ShortGroup(clone / folder) as group:
+                    shows_the_lesson(group)
+                    if folder in further:
+                        further[folder](group)
+
+
+if __name__ == "__main__":
+    sys.exit(main(story))
