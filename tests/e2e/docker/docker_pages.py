@@ -31,6 +31,8 @@ from containers import (
 )
 from host_shell import Shell
 from ordem import HAS_COURSE
+from short_project import COMPOSE as SHORT_COMPOSE
+from short_project import ShortProject
 
 LAB = "docker compose run --rm lab"
 CORE = "docker compose run --rm core"
@@ -60,6 +62,7 @@ class Student:
         self.clone = self.folder = clone
         self.visited = set()
         self.up = None  # the terminal in which a group runs
+        self.short = None  # the group of short.yml, which runs beside that one
         self.shell = None  # the service `shell`, while it is open
         self.suggested = set()
         self.demos = 0
@@ -120,7 +123,33 @@ class Student:
 
     def change_folder(self, folder):
         self.stop_group()
+        self.remove_short_group()
         self.folder = folder.resolve()
+
+    # ---- the group of short.yml ----
+
+    def remove_short_group(self):
+        if self.short is not None:
+            self.short.__exit__()
+        self.short = None
+
+    def short_program_agrees(self):
+        has_first_edit = "keyboard_open(submit)" not in (self.folder / "short.c").read_text()
+        return self.folder.name.startswith(("parte3", "parte4")) and not has_first_edit
+
+    def type_for_short_group(self, line):
+        group = self.short = self.short or ShortProject(self.folder)
+        arguments = line.split(SHORT_COMPOSE)[1].strip()
+        if arguments == "up":
+            sign = "✓" if self.short_program_agrees() else "✗"
+            self.check(line, group.race(line) == sign, group.up.text())
+        elif arguments.startswith("attach "):
+            self.check(line, group.type_at(arguments.split()[1]), "")
+        else:
+            if arguments.startswith("down"):
+                group.stop()
+            status, output = group.run(arguments)
+            self.check(line, "✓" in output if arguments.endswith(" compare") else status == 0, output)
 
     # ---- one command of each kind ----
 
@@ -190,6 +219,9 @@ class Student:
         """Types a line on the host, and then the commands that it suggests."""
         if line.startswith("cd "):
             self.change_folder(self.folder / line.removeprefix("cd "))
+            return
+        if SHORT_COMPOSE in line:
+            self.type_for_short_group(line)
             return
         if line.startswith("git "):  # the clone belongs to another user
             line = line.replace("git ", "git -c 'safe.directory=*' ", 1)
@@ -306,6 +338,7 @@ class Student:
             self.check(line, list(self.clone.glob("handout-election/**/lab.exe")), terminal.output())
 
     def go_home(self):
+        self.remove_short_group()
         for terminal in (self.up, self.shell):
             if terminal is not None:
                 terminal.__exit__()

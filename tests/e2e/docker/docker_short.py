@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """`docker compose -f short.yml up` in parts 1 to 4: the race, a student's edits, and a restart.
 
-Prints TAP. `make test-docker` runs it; FOLDERS=parte1,parte3 selects folders, and STARTS=10 repeats each race.
-It is skipped without Docker and Compose v2.
+Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
+FOLDERS=parte1,parte3 selects folders, and STARTS=10 repeats each race.
 """
 import contextlib
 import os
@@ -10,7 +10,7 @@ import re
 import sys
 
 from containers import check, comment, eventually, fresh_clone, main, other_user
-from short_group import UP, ShortGroup
+from short_project import UP, ShortProject
 
 ENGLISH, PORTUGUESE = "LANG=C.UTF-8", "LANG=pt_BR.UTF-8"
 DIFFER = "✗ the replicas differ on x: same writes, different orders"
@@ -96,7 +96,7 @@ def explains_mistakes(group):
 
     with edited(group, delivery, "    *(volatile int *)0 = 1;\n"):
         group.start()
-        report = r"^node3-1 +\| node3 crashed .*\n(.*\n)*.*\|   docker compose run --rm core try parte1 --short"
+        report = r"\| node3 crashed .*\n(.*\n)*.*\|   docker compose run --rm core try parte1 --short"
         check_screen(group, "a crash names the node and the next command", group.sees(report))
         comment(group.up.text())
 
@@ -105,7 +105,7 @@ def explains_mistakes(group):
         saved = group.folder.parent / "up.txt"
         check("a pipe gets what the program prints", eventually(lambda: "| not sent" in saved.read_text()))
         _, output = group.run("run --rm compare")
-        check("compare suggests no demo, which this group lacks", "?" in output and "demo" not in output, output)
+        check("compare suggests no demo", "?" in output and "demo" not in output, output)
 
 
 def story():
@@ -118,7 +118,7 @@ def story():
     with fresh_clone(other_user()) as clone:
         for folder in LESSONS:
             if folder.startswith(chosen):
-                with ShortGroup(clone / folder) as group:
+                with ShortProject(clone / folder) as group:
                     shows_the_lesson(group)
                     if folder in further:
                         further[folder](group)

@@ -11,7 +11,7 @@ PREFIXED = re.compile(r"^[\w-]+-1 +\| ?.*", re.M)  # a line of a container
 VERDICT = r"^guide-1 +\|   ([✓✗]) "
 
 
-class ShortGroup:
+class ShortProject:
     """It has a project of its own, because the tests' COMPOSE_PROJECT_NAME overrides the file's name."""
 
     def __init__(self, folder, settings="LANG=C.UTF-8"):
@@ -67,7 +67,7 @@ class ShortGroup:
         return [line for line in PREFIXED.findall(self.up.output()) if len(line) > 80]
 
     def type_at(self, node, *lines):
-        """Attaches to the node, types the lines, and detaches. Returns what the node has answered to GET x."""
+        """Attaches to the node, types the lines, and detaches. Returns the node's answer to GET x."""
         with self.open(f"{COMPOSE} attach {node}") as terminal:
 
             def answers():

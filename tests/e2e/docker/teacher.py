@@ -4,6 +4,8 @@ import re
 
 from containers import check, comment, eventually
 from host_shell import Shell
+from short_project import UP as SHORT_UP
+from short_project import ShortProject
 
 ENGLISH = "LANG=C.UTF-8"
 PROMPT = r">$"
@@ -134,6 +136,13 @@ class Teacher:
         else:
             self.post(line, ["pub sala de novo"])
 
+    def run_short_group(self, line):
+        """The full group runs beside it, and must see none of its writes."""
+        before = self.up.output()
+        with ShortProject(self.folder, self.settings.split()[0]) as group:
+            self.check(line, group.race() == ("✗" if self.diverges else "✓"), group.up)
+        self.check(f"{line} leaves the full group alone", self.up.output() == before, self.up)
+
     # ---- one command ----
 
     def status_of(self, line):
@@ -144,6 +153,8 @@ class Teacher:
     def paste(self, line):
         if " prompt" in line:
             self.use_prompt(line)
+        elif line == SHORT_UP:
+            self.run_short_group(line)
         elif line.startswith("curl "):
             self.write_by_curl(line)
         elif line.startswith("docker stop "):
@@ -160,8 +171,8 @@ class Teacher:
 
     def follow(self, commands):
         check(
-            "the guide has commands, and none is `up`",
-            len(commands) >= 6 and " up\n" not in "\n".join([*commands, ""]),
+            "the guide has commands, and none is this group's `up`",
+            len(commands) >= 6 and {line for line in commands if line.endswith(" up")} <= {SHORT_UP},
             commands,
         )
         for line in commands:

@@ -210,7 +210,8 @@ def test_each_parts_page_gives_the_guides_recipe():
 
 def test_no_step_composes_the_users_up_command():
     for part in arguments_by_part():
-        assert not [line for line in commands_of(part, ACCOUNTS="passwords") if " up" in line]
+        commands = commands_of(part, ACCOUNTS="passwords")
+        assert {line for line in commands if " up" in line} <= {"docker compose -f short.yml up"}
 
 
 def test_lab_lag_lets_typed_writes_race_and_keeps_the_other_faults():
