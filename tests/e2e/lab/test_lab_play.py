@@ -300,6 +300,23 @@ def long_the_experiment_of_the_chat_survives_the_primary():
         assert re.findall(r"(?m)^\[sala\] ana: (.*)", output) == ["bom dia", "de novo"], output
 
 
+def long_the_pages_of_the_short_programs_show_the_real_experiments():
+    for page, part in (("short", "parte1"), ("short-chat", "parte5")):
+        for language, locale in (("", "C.UTF-8"), (".pt-BR", "pt_BR.UTF-8")):
+            text = read(ROOT, f"docs/{page}{language}.md")
+            shown = re.search(r"```text\n(.*?)```", text, re.S)[1]
+            assert f"build/lab play {part} --short" in text
+            with scratch_folder() as folder:
+                output = subprocess.check_output(
+                    [program("lab"), "play", part, "--short", "--out", folder],
+                    input="",
+                    timeout=LIMIT,
+                    text=True,
+                    env=os.environ | {"LC_ALL": locale},
+                )
+            assert shown in output, output
+
+
 def long_messages_are_lost_and_duplicated_and_wrong_orders_are_explained():
     with playing("parte1") as play:
         for line, answer in (
