@@ -375,6 +375,13 @@ def test_sends_that_match_a_delivery_are_judged():
     assert "never delivered proc2 1" in found["delivery"]["story"], found
 
 
+def test_an_altered_command_stays_a_violation_if_no_delivery_matches_a_send():
+    logs = {"a": ["applies 1: x=1", "sends 2: x=2"], "b": ["applies 1: x=7"]}
+    pattern = r"(?:(?<send>sends)|applies) (?<uuid>\w+): (?<key>\w+)=(?<value>.*)"
+    found = judge_logs(logs, "--lines", pattern)
+    assert "command 1 was altered" in found["no_creation"]["story"], found
+
+
 def test_json_whose_sends_match_no_delivery_keeps_its_violation():
     found = judge(text=log("a start; b start; a send a1; a deliver a2; b deliver a2; a stop; b stop"))
     assert found["delivery"]["outcome"] == "violated", found
