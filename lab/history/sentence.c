@@ -57,7 +57,7 @@ void sentence_add_parts(struct buffer *out, const struct history *history, const
         }
         struct mention mention = mention_in(history, part);
         if (mention.record != NULL) {
-            buffer_add_string(out, look_alike(previous, mention) ? _(" (with another id)") : "");
+            buffer_add_string(out, look_alike(previous, mention) ? _(" (their ids differ)") : "");
             previous = mention;
         }
         c += 2;

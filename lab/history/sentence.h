@@ -24,8 +24,7 @@ struct sentence_part {
 #define the_text(plain)       ((struct sentence_part){.text = (plain)})
 
 /* Appends a clause: sentence_add(out, history, _("{1} delivered {2}"), the_process(p), the_command(c)). A
- * translation may reorder the arguments. If two commands in it look the same, it says that their ids differ.
- */
+ * translation may reorder the arguments. If two commands look the same, it says that their ids differ. */
 #define sentence_add(out, history, clause, ...)                                                              \
     sentence_add_parts(out, history, clause, (const struct sentence_part[]){__VA_ARGS__})
 void sentence_add_parts(struct buffer *out, const struct history *history, const char *clause,

@@ -155,7 +155,7 @@ static void two_commands_that_look_the_same_are_told_apart(void **state)
     made_deliver(&made, "node1", &a1);
     made_deliver(&made, "node2", &rebuilt);
     made_expect_violated(&made, GUARANTEE_GAP_FREE,
-                         "number 1 is SET x=\"a\" at node1 and SET x=\"a\" (with another id) at node2");
+                         "number 1 is SET x=\"a\" at node1 and SET x=\"a\" (their ids differ) at node2");
     made_end(&made);
 }
 
