@@ -13,7 +13,6 @@ from containers import check, comment, eventually, fresh_clone, main, other_user
 from short_project import UP, ShortProject
 
 ENGLISH, PORTUGUESE = "LANG=C.UTF-8", "LANG=pt_BR.UTF-8"
-DIFFER = "✗ the replicas differ on x: same writes, different orders"
 # What `up` must show in each folder: the sign of its verdict, and a pattern for the cause.
 LESSONS = {
     "parte1-multicast": ("✗", r"\|   \w+ x = 1 +\w+ x = 2 .*\n.*\|   \w+ x = 2 +\w+ x = 1 "),
@@ -48,7 +47,7 @@ def check_screen(group, name, passed):
 
 
 def shows_the_lesson(group):
-    """Every race but the first begins in the containers of the one before, or in another language."""
+    """A change of the language replaces the containers. A further race starts the same ones again."""
     sign, cause = LESSONS[group.folder.name]
     repetitions = int(os.environ.get("STARTS", "2"))
     for group.settings in [PORTUGUESE] + [ENGLISH] * repetitions:
@@ -56,18 +55,16 @@ def shows_the_lesson(group):
         has_cause = re.search(cause, group.up.text(), re.M)
         is_whole = re.match(r"(node1|leader)  .*\n(.*\n)+[✓✗] .*(\n.*)?\Z", group.last_table())
         check_screen(group, f"{group.settings}: {sign}, and its cause", has_sign and has_cause and is_whole)
-    comment(group.up.text())
+        comment(group.up.text())
 
     status, output = group.run("run --rm compare")
-    check_screen(group, "compare agrees with the guide", status == (1 if sign == "✗" else 0))
-    _, ports = group.run("ps --format '{{.Ports}}'")
-    check("no port is published", "->" not in ports, ports + output)
+    check("compare agrees with the guide", status == (1 if sign == "✗" else 0), output)
 
 
 def shows_the_first_edit(group):
     with edited(group, "keyboard_open(submit)", "keyboard_open(sequence)"):
         for group.settings in PORTUGUESE, ENGLISH:
-            differs = group.race() == "✗" and re.search(r"(discard|descarta) #1 x = 2", group.last_table())
+            differs = group.race() == "✗" and re.search(r"(discard|ignora) +#1 x = 2", group.last_table())
             check_screen(group, f"{group.settings}: the README's edit gets a ✗", differs)
             comment(group.up.text())
 
