@@ -106,11 +106,16 @@ class Student:
                 self.check("Ctrl-C", has_ended and not left, f"{self.up.text()}\nstill running: {left}")
         self.up = None
 
+    def has_started(self):
+        """An earlier `run --rm shell` leaves the container of `page`. That is not a service of `up`."""
+        idle = self.containers("created") + self.containers("exited")
+        return all(name.endswith("-page-1") for name in idle)
+
     def start_group(self, line):
         self.stop_group()
         self.up = self.terminal(line)
         commands = self.up.guides_tools()
-        has_started = eventually(lambda: not self.containers("created") + self.containers("exited"))
+        has_started = eventually(self.has_started)
         self.check(line, len(commands) == 3 and has_started, self.up.output()[-3000:])
         return "\n".join(f"  {command}" for command in commands)
 
