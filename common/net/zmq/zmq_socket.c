@@ -47,35 +47,28 @@ static int poll_events(const struct zmq_socket *socket)
 
 /* ---- receiving ---- */
 
-/* Returns 0 or an errno. */
-static int receive_frame(const struct zmq_socket *socket, zmq_msg_t *frame)
+static bool receive_frame(const struct zmq_socket *socket, zmq_msg_t *frame)
 {
     zmq_msg_init(frame);
     while (zmq_msg_recv(frame, socket->raw, ZMQ_DONTWAIT) < 0) {
-        int reason = errno;
-        if (reason != EINTR) {
+        if (errno != EINTR) {
             zmq_msg_close(frame);
-            return reason;
+            return false;
         }
     }
-    return 0;
+    return true;
 }
 
-/* Receives one message. Returns 0 or an errno. libzmq delivers all frames of a message together. */
-static int receive(struct zmq_socket *socket)
+/* Receives one message, or returns false with errno set. libzmq delivers all frames of a message together. */
+static bool receive(struct zmq_socket *socket)
 {
     zmq_msg_t parts[ZMQ_FRAMES_MAX + 1]; /* the last one takes the surplus frames */
     struct text frames[ZMQ_FRAMES_MAX];
     size_t count = 0;
     bool more = true;
     bool too_many = false;
-    int reason = 0;
 
-    while (more) {
-        reason = receive_frame(socket, &parts[count]);
-        if (reason != 0) {
-            break;
-        }
+    while (more && receive_frame(socket, &parts[count])) {
         more = zmq_msg_more(&parts[count]);
         too_many = count == ZMQ_FRAMES_MAX;
         if (too_many) {
@@ -86,7 +79,7 @@ static int receive(struct zmq_socket *socket)
         }
     }
     if (count == 0) {
-        return reason;
+        return false;
     }
     zmq_frames_fn *callback = too_many || more ? socket->on_malformed : socket->on_message;
     if (callback != NULL) {
@@ -95,7 +88,7 @@ static int receive(struct zmq_socket *socket)
     for (size_t i = 0; i < count; i++) {
         zmq_msg_close(&parts[i]);
     }
-    return 0;
+    return true;
 }
 
 /* ---- sending ---- */
@@ -188,14 +181,14 @@ static bool send_waiting(struct zmq_socket *socket)
  * descriptor then signals new work. A callback may close the socket. */
 static bool run_turn(struct zmq_socket *socket)
 {
-    int reason = 0;
+    unsigned received = 0;
     unsigned sent = 0;
 
-    for (unsigned received = 0; received < ZMQ_TURN_MAX && !socket->closing && reason == 0; received++) {
-        reason = receive(socket);
+    while (received < ZMQ_TURN_MAX && !socket->closing && receive(socket)) {
+        received++;
     }
     /* After EAGAIN, libzmq signals the next message on the descriptor. */
-    bool drained = reason == EAGAIN && socket->waiting == NULL;
+    bool drained = received < ZMQ_TURN_MAX && !socket->closing && errno == EAGAIN && socket->waiting == NULL;
     while (sent < ZMQ_TURN_MAX && send_waiting(socket)) {
         sent++;
     }
