@@ -124,13 +124,19 @@ static int send_frames(const struct zmq_socket *socket, const struct text *frame
 }
 
 /* libzmq silently drops publications for a slow subscriber. With ZMQ_XPUB_NODROP it reports the full queue,
- * but then sends to no subscriber. So the first attempt detects the overflow, and the second serves the other
+ * but then sends to no subscriber. So this function first detects the overflow, and then serves the other
  * subscribers. */
 static int send_now(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
+    bool publishes = socket->options.type == ZMQ_PUB || socket->options.type == ZMQ_XPUB;
     int status = send_frames(socket, frames, count);
 
-    if (status == EAGAIN && (socket->options.type == ZMQ_PUB || socket->options.type == ZMQ_XPUB)) {
+    /* libzmq's count of a queue may be a millisecond old. Reading the events brings it up to date. */
+    if (status == EAGAIN && publishes) {
+        (void)poll_events(socket);
+        status = send_frames(socket, frames, count);
+    }
+    if (status == EAGAIN && publishes) {
         socket->overflows++;
         (void)set_option(socket, ZMQ_XPUB_NODROP, 0);
         status = send_frames(socket, frames, count);
