@@ -1,0 +1,107 @@
+#!/usr/bin/python3
+"""The group of short.yml, without Docker: its guide, and `lab member` around each short program."""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+from group_folder import NODES, Folder
+from ordem import ROOT, lab, program, wait_until
+from parte1_group import Group
+from running_guide import DIFFER, Guide, agree
+from tap import main
+
+
+@contextlib.contextmanager
+def member(command, folder, name, stdin=None, **settings):
+    """Runs `lab member`, with its output in the file NAME.txt of the folder."""
+    environment = os.environ | {"LAB_GROUP_DIR": folder.name, "NODE_ID": name} | settings
+    command = [program("lab"), "member", *command]
+    with open(folder.path / f"{name}.txt", "w") as out:
+        process = subprocess.Popen(command, env=environment, stdin=stdin, stdout=out)
+    try:
+        yield process
+    finally:
+        process.terminate()
+        process.wait()
+
+
+@contextlib.contextmanager
+def short_node(folder, group, name):
+    """Starts a node as the service short-member of common/group.yml does."""
+    keyboard = folder.path / f"{name}.fifo"
+    if not keyboard.exists():
+        os.mkfifo(keyboard)
+    settings = group.environment(LOG_FILE=f"{folder.name}/log.jsonl", LAG_MS="3000")
+    with open(keyboard, "r+b", buffering=0) as stdin:
+        with member([program("parte1-short")], folder, name, stdin, **settings) as process:
+            yield process
+
+
+def member_runs(script, **settings):
+    with Folder() as folder:
+        return lab("member", "sh", "-c", script, NODE_ID="follower1", **folder.settings, **settings)
+
+
+def test_the_guide_types_the_race_once_and_shows_its_result():
+    with Folder() as folder, Group() as group, contextlib.ExitStack() as stack:
+        guide = stack.enter_context(Guide(folder, "parte1", "--short", *NODES))
+        members = [stack.enter_context(short_node(folder, group, name)) for name in NODES]
+        guide.ends_with(DIFFER)
+        assert "  docker compose -f short.yml attach node1\n" in guide.text()
+
+        members[0].terminate()
+        assert members[0].wait() == 0 and [line["node"] for line in folder.events("stop")] == ["node1"]
+        stack.enter_context(short_node(folder, group, "node1"))
+        (folder.path / "node1.fifo").write_text("SET y 3\n")
+        wait_until(lambda: agree("y") in guide.text(), guide.text)
+        sent = sorted((line["node"], line["key"], line["value"]) for line in folder.events("send"))
+        assert sent == [("node1", "x", "1"), ("node1", "y", "3"), ("node2", "x", "2")]
+
+
+def test_a_crash_names_the_node_and_the_command_that_shows_the_line():
+    for language in "C.UTF-8", "pt_BR.UTF-8":
+        for crash in signal.SIGSEGV, signal.SIGABRT, signal.SIGFPE:
+            script = f"ulimit -c 0; kill -{int(crash)} $$"
+            status, out, _ = member_runs(script, PART="parte4", LC_ALL=language)
+            assert status == 128 + crash and out.startswith("follower1 "), out
+            assert "\n  docker compose run --rm core try parte4 --short\n" in out, out
+            assert all(len(f"follower1-1  | {line}") <= 80 for line in out.splitlines()), out
+
+
+def test_a_kill_and_an_exit_are_not_called_a_crash():
+    assert member_runs("kill -KILL $$") == (128 + signal.SIGKILL, "", "")
+    assert member_runs("exit 3") == (3, "", "")
+
+
+def test_a_second_member_of_the_same_name_does_not_start():
+    with Folder() as folder, member(["sh", "-c", "echo up; exec sleep 600"], folder, "node1"):
+        wait_until((folder.path / "node1.txt").read_text, "the first member's start")
+        status, out, err = lab("member", "echo", "started", NODE_ID="node1", **folder.settings)
+    assert (status, out) == (2, "") and "short.yml attach node1" in err, err
+
+
+def test_compare_suggests_no_demo_in_a_group_that_has_none():
+    with Folder() as folder, Group() as group, short_node(folder, group, "node1"):
+        wait_until(lambda: "ready" in (folder.path / "node1.txt").read_text(), "the node's start")
+        assert "docker compose run --rm demo" in lab("compare", **folder.settings)[1]
+        status, out, _ = lab("compare", LAB_COMPOSE="docker compose -f short.yml", **folder.settings)
+    assert status == 2 and "demo" not in out, out
+
+
+def test_each_short_yml_gives_its_guide_the_names_of_its_members():
+    files = sorted(Path(ROOT).glob("p*/short.yml"))
+    assert len(files) == 4
+    for file in files:
+        text = file.read_text()
+        part, *members = re.search(r"command: guide (.*)", text)[1].replace(" --short", "").split()
+        assert file.parent.name.startswith(part) and members == re.findall(r"NODE_ID: (\w+)", text), file
+        assert re.search(r"MEMBERS: (.*)", text)[1].split(",") == members[-3:], file
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
