@@ -10,11 +10,16 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uv.h>
 
 #define EPOCH_PATH "%s/reign-%" PRId64 /* takes the volume and the epoch */
 #define RECORD_MAX 256                 /* bytes */
+
+#define FOLDER_LOCK_TRIES    100
+#define FOLDER_LOCK_PAUSE_MS 10
 
 /* The names of the symbolic links. The first STORE_FILES of them correspond to store_names. */
 static const char *const names[] = {"usuarios.json", "canais.json", "publicacoes.json", "mensagens.json",
@@ -117,17 +122,35 @@ static int check_volume(const struct lock_file *file, struct error *error)
                      file->id);
 }
 
-/* Servers that start together may each create a marker. That is harmless, because any of the markers
- * identifies the volume. */
+/* Gives up after a second, because a paused server may hold the lock, and at once if the file system cannot
+ * lock a folder. */
+static void try_to_lock_folder(int folder)
+{
+    for (unsigned i = 0; i < FOLDER_LOCK_TRIES; i++) {
+        if (flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+            return;
+        }
+        uv_sleep(FOLDER_LOCK_PAUSE_MS);
+    }
+}
+
+/* Reads the volume's id, or creates one. Servers that start together do this one after the other. Otherwise
+ * two of them could each create an id, and the proxy would take their volume for two. */
 static int identify_volume(struct lock_file *file, struct error *error)
 {
-    int code = volume_id_read(file->folder, file->id, error);
+    int folder = open(file->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    if (code != 0 || file->id[0] != '\0') {
-        return code;
+    if (folder < 0) {
+        return result_of(file->folder, errno, error);
     }
-    memcpy(file->id, uuid_new().text, UUID_LENGTH);
-    return volume_id_write(file->folder, file->id, error);
+    try_to_lock_folder(folder);
+    int code = volume_id_read(file->folder, file->id, error);
+    if (code == 0 && file->id[0] == '\0') {
+        memcpy(file->id, uuid_new().text, UUID_LENGTH);
+        code = volume_id_write(file->folder, file->id, error);
+    }
+    close(folder); /* releases the lock */
+    return code;
 }
 
 int lock_file_open(struct lock_file *file, const char *folder, const char *id,

@@ -17,9 +17,9 @@
  * Every operation on the lock checks the identity. Otherwise an empty mount point would look like a new
  * volume.
  *
- * flock(2) would not work: a leader that is stopped by SIGSTOP keeps its lock for ever. Here no server waits
- * for another. But all servers must see a rename at once. Local and cluster file systems ensure that; NFS
- * with caching does not.
+ * flock(2) would not work as the leader's lock: a leader that is stopped by SIGSTOP would keep it for ever.
+ * With epochs, a takeover needs nothing from the old leader. But all servers must see a rename at once. Local
+ * and cluster file systems ensure that; NFS with caching does not.
  *
  * A damaged leader.lock prevents takeovers until the leader renews it or an operator removes it. After a
  * removal the next epoch begins at once. The old leader then accepts no writes, but may answer reads until

@@ -1,7 +1,11 @@
 /* parte5-chat/disk/volume: several servers compete for one lock, also after crashes and manual edits. */
 #include "tests/unit/unit_volume.h"
 
+#include "common/system/path.h"
+
+#include <glob.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -208,6 +212,15 @@ static void take_again_and_again(struct fixture *f, unsigned self, int pipe_end)
     _exit(0);
 }
 
+/* Waits for the child process of each server. */
+static void expect_all_servers_to_succeed(void)
+{
+    for (unsigned i = 1; i <= SERVERS; i++) {
+        int status;
+        assert_true(wait(&status) > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0);
+    }
+}
+
 static void no_number_is_given_out_twice(void **state)
 {
     struct fixture *f = *state;
@@ -233,12 +246,66 @@ static void no_number_is_given_out_twice(void **state)
     }
     close(ends[0]);
 
-    for (unsigned i = 1; i <= SERVERS; i++) {
-        int status;
-        assert_true(wait(&status) > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0);
-    }
+    expect_all_servers_to_succeed();
     assert_int_equal(lock_file_last(&f->files[1], &last, &f->error), 0);
     assert_int_equal(last, LAST_EPOCH);
+}
+
+/* Lets all servers open the folder at the same moment, each in a child process. */
+static void open_together(struct fixture *f, const char *folder)
+{
+    int start[2];
+
+    assert_int_equal(pipe(start), 0);
+    for (unsigned i = 1; i <= SERVERS; i++) {
+        pid_t child = fork();
+        assert_true(child >= 0);
+        if (child == 0) {
+            char byte;
+            close(start[1]);
+            bool has_started = read(start[0], &byte, 1) == 0; /* returns when the parent closes its end */
+            _exit(has_started && lock_file_open(&f->files[i], folder, NULL, &f->members, i, NULL) == 0 ? 0
+                                                                                                       : 1);
+        }
+    }
+    close(start[0]);
+    close(start[1]);
+    expect_all_servers_to_succeed();
+}
+
+static size_t count_ids(const char *folder)
+{
+    glob_t found;
+
+    assert_int_equal(glob(PATH_OF("%s/volume-*", folder), 0, NULL, &found), 0);
+    size_t count = found.gl_pathc;
+    globfree(&found);
+    return count;
+}
+
+static void servers_that_start_together_create_one_id(void **state)
+{
+    struct fixture *f = *state;
+
+    for (unsigned round = 0; round < 100; round++) {
+        const char *folder = PATH_OF("%s/new-%u", f->folder, round);
+        assert_int_equal(mkdir(folder, 0777), 0);
+        open_together(f, folder);
+        assert_int_equal(count_ids(folder), 1);
+    }
+}
+
+static void a_server_starts_although_the_folder_stays_locked(void **state)
+{
+    struct fixture *f = *state;
+    const char *folder = PATH_OF("%s/new", f->folder);
+
+    assert_int_equal(mkdir(folder, 0777), 0);
+    int paused_server = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    assert_int_equal(flock(paused_server, LOCK_EX), 0);
+    assert_int_equal(lock_file_open(&f->files[1], folder, NULL, &f->members, 1, &f->error), 0);
+    assert_int_equal(count_ids(folder), 1);
+    close(paused_server);
 }
 
 UNIT_MAIN(TEST(only_one_of_two_servers_gets_an_epoch),
@@ -248,4 +315,6 @@ UNIT_MAIN(TEST(only_one_of_two_servers_gets_an_epoch),
           TEST(a_released_or_removed_lock_keeps_the_number), TEST(folders_without_a_valid_number_are_ignored),
           TEST(a_damaged_lock_is_an_error_until_it_is_renewed),
           TEST(a_lock_that_is_not_a_file_fails_without_blocking),
-          TEST(a_randomly_changed_lock_is_refused_or_valid), TEST(no_number_is_given_out_twice))
+          TEST(a_randomly_changed_lock_is_refused_or_valid), TEST(no_number_is_given_out_twice),
+          TEST(servers_that_start_together_create_one_id),
+          TEST(a_server_starts_although_the_folder_stays_locked))
