@@ -135,7 +135,7 @@ static void try_to_lock_folder(int folder)
 }
 
 /* Reads the volume's id, or creates one. Servers that start together do this one after the other. Otherwise
- * two of them could each create an id, and the proxy would take their volume for two. */
+ * two of them could each create an id. The proxy keeps only one, and the other server would exit. */
 static int identify_volume(struct lock_file *file, struct error *error)
 {
     int folder = open(file->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
