@@ -174,7 +174,7 @@ static void check_end(const struct run *run)
         if (!run->has_unknown_commands) {
             require(run, strcmp(sign, "?") != 0, "a known value is doubted");
             require(run, members_agree(run, key) || is_different, "different values are not named");
-            require(run, strcmp(sign, "for now") != 0 || run->rule == NO_TIE_BREAK || run->rule == DROP_EARLY,
+            require(run, strcmp(sign, "for now") != 0 || run->rule == DROP_EARLY,
                     "different orders lack a cross");
         }
     }
