@@ -12,6 +12,8 @@ WORKDIR /src
 COPY tools/setup tools/
 RUN ldconfig --print-cache >/base-libraries && sh tools/setup --verbose group-lab
 RUN sh tools/setup --verbose build
+# Without -g the build is faster. A container compiles its edits with the same flags, and ignores the clone's config.mk.
+ENV CFLAGS=-O2 CONFIG_MK=
 
 # ---- the six programs and their lab ----
 
@@ -27,8 +29,7 @@ COPY common common
 COPY lab lab
 COPY po po
 COPY parte5-chat parte5-chat
-# The build keeps these CFLAGS. Without -g it is faster.
-RUN make CFLAGS=-O2 build/lab
+RUN make build/lab
 COPY paxos paxos
 COPY parte1-multicast parte1-multicast
 COPY parte2-multipub parte2-multipub
@@ -71,6 +72,8 @@ ENV ORDEM_IMAGE="docker compose run --rm lab"
 WORKDIR /ordem
 
 FROM languages AS dev
+# The default flags, with -g for gdb.
+ENV CFLAGS=
 RUN apt-get update -q \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
         bash-completion ca-certificates gdb sudo \

@@ -118,7 +118,7 @@ $(OUT)/obj/paxos/%.tiny.o: paxos/%.c $(compile_stamp) | ready
 	$(compile)
 
 # -O0 compiles three times faster. Simulations run long enough to need optimisation.
-$(call objects,$(unit_sources) $(call in_test_folders,tools/*.c)): CFLAGS += -O0
+$(call objects,$(unit_sources) $(call in_test_folders,tools/*.c)): ALL_CFLAGS += -O0
 
 # ---- the fuzzers ----
 

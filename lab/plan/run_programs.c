@@ -79,14 +79,11 @@ bool run_find_sources(char *sources, size_t size)
     return run_find_above(SOURCES_MARK, sources, size);
 }
 
-/* Only a user's own make keeps its settings (common/settings.sh). This one does not see the link that follows
- * it. */
 bool run_make(const char *sources, const char *target)
 {
     const char *make = config_text("TRY_MAKE", "make");
     const struct subprocess subprocess = {
-        .arguments =
-            LIST_OF(make, "-s", "--no-print-directory", "V=1", "kept_settings=", "-C", sources, target),
+        .arguments = LIST_OF(make, "-s", "--no-print-directory", "V=1", "-C", sources, target),
         .environment = LIST_OF("MAKEFLAGS"), /* a make that started the lab does not share its job server */
         .output = STREAM_TO_ERRORS};
 

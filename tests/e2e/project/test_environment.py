@@ -117,8 +117,8 @@ def test_make_recompiles_for_another_compiler_and_counts_files():
 
         built, unchanged = (0, "Building: 1 of 1\n"), (0, "")
         assert [make(), make()] == [built, unchanged]
-        assert [make("CC=env cc"), make("CC=env cc"), make()] == [built, unchanged, unchanged]
-        assert [make("CPPFLAGS=-DMINE"), make()] == [built, unchanged]
+        assert [make("CC=env cc"), make("CC=env cc"), make()] == [built, unchanged, built]
+        assert make("CPPFLAGS=-DMINE") == built
         assert make("CFLAGS=-O1") == built
         assert make("CC=false")[0] == 2
 

@@ -111,9 +111,9 @@ def long_a_lab_that_clang_has_built_finds_the_same_runs():
     with copied_repository() as folder:
         shutil.rmtree(f"{folder}/build")
         path = path_with(folder, cc='exec clang -funsigned-char "$@"')
-        status, output = type_in(folder, "make prebuilt lab CFLAGS=-O0", PATH=path)
+        status, output = type_in(folder, "make prebuilt lab", PATH=path, CFLAGS="-O0")
         assert status == 0, output
-        for arguments, result in results_of(folder, PATH=path).items():
+        for arguments, result in results_of(folder, PATH=path, CFLAGS="-O0").items():
             assert result == usual[arguments], arguments
 
 
