@@ -12,6 +12,7 @@ import time
 import urllib.request
 
 from containers import (
+    BROKER_PORTS,
     ENTER,
     ENVIRONMENT,
     LEFT,
@@ -101,17 +102,18 @@ class Part:
         _, output = run("docker", "exec", self.nodes[0], "sh", "-c", find_tools)
         check("the image holds neither a compiler nor a broker", output == "no more\n", output)
 
+        broker = BROKER_PORTS[self.program]
         refused = []
-        for port in [5672, *self.ports.values()]:
+        for port in [broker, *self.ports.values()]:
             try:
                 socket.create_connection(("127.0.0.1", port), 10).close()
             except OSError as error:
                 refused.append(f"{port}: {error}")
 
         ports = ", ".join(map(str, self.ports.values()))
-        check(f"ports 5672, {ports} are published on this machine", not refused, refused)
+        check(f"ports {broker}, {ports} are published on this machine", not refused, refused)
         page = urllib.request.Request(
-            "http://127.0.0.1:15672/api/whoami",
+            f"http://127.0.0.1:1{broker}/api/whoami",
             headers={"Authorization": "Basic " + base64.b64encode(b"guest:guest").decode()},
         )
 
@@ -121,7 +123,9 @@ class Part:
         except OSError as error:
             user_name = error
         check(
-            "port 15672 is RabbitMQ's own page, which accepts the user guest", user_name == "guest", user_name
+            f"port 1{broker} is RabbitMQ's own page, which accepts the user guest",
+            user_name == "guest",
+            user_name,
         )
 
     def check_terminal_session(self, node):

@@ -27,6 +27,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROJECT = f"ordem-test-{os.getpid()}"
 PATIENCE = 180  # seconds to wait for a condition; no test asserts speed
 OUTSIDE = "127.0.0.2"  # like the computer's other addresses, it reaches no port bound to 127.0.0.1
+BROKER_PORTS = {"parte2": 5682, "parte3": 5683, "parte4": 5672}
 AMQP = b"AMQP\0\0\x09\x01"
 UP, LEFT, ENTER, CTRL_D, CTRL_P_CTRL_Q = "\x1b[A", "\x1b[D", "\r", "\x04", "\x10\x11"
 FIELD = re.compile(r'(\w+)=("(?:[^"\\]|\\.)*"|\{.*?\}(?= |$)|\S+)')

@@ -21,7 +21,6 @@ LAB_STAGES = [*CORE_STAGES, "languages", "clone", "everything", "lab"]
 # For each image: its Dockerfile and options, its stages, and a command that must succeed in it.
 IMAGES = {
     **{part: (["Dockerfile", f"--build-arg=PART={part}"], PART_STAGES, ["--version"]) for part in PARTS},
-    "relay": (["relay.Dockerfile"], [""], ["socat", "-V"]),
     "core": (["lab.Dockerfile", "--target=core"], CORE_STAGES, ["build/lab", "--version"]),
     "lab": (["lab.Dockerfile", "--target=lab"], LAB_STAGES, ["build/lab", "--version"]),
     "dev": (["lab.Dockerfile", "--target=dev"], [*LAB_STAGES, "dev"], ["gdb", "--version"]),

@@ -95,9 +95,6 @@ def demos_work(clone):
         output[-1000:],
     )
 
-    status, output = old.compose("run", "--rm", "-T", "try", "parte3")
-    check("-f common/docker-compose.yml run try parte3: the rule holds", status == 0, output[-3000:])
-
 
 def play_works(clone):
     with clone.at_terminal("> ", "lab", "play", "parte3") as person:

@@ -14,7 +14,7 @@ import urllib.request
 
 from containers import (
     AMQP,
-    OUTSIDE,
+    BROKER_PORTS,
     PROJECT,
     ROOT,
     Composition,
@@ -122,9 +122,10 @@ class Student:
     def run_only_the_broker(self, line):
         self.stop_group()
         self.up = self.terminal(line)
-        self.check(line, answers(5672, AMQP, OUTSIDE), self.up.output()[-3000:])
+        port = BROKER_PORTS[self.folder.name.split("-")[0]]
+        self.check(line, answers(port, AMQP), self.up.output()[-3000:])
         self.stop_group()
-        self.check("Ctrl-C frees the port", becomes_free(5672), "")
+        self.check("Ctrl-C frees the port", becomes_free(port), "")
 
     def change_folder(self, folder):
         self.stop_group()

@@ -1,0 +1,53 @@
+#!/usr/bin/python3
+"""Who can reach the ports of each Compose file, as Compose resolves it. These tests start no container."""
+
+import functools
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from ordem import ROOT, Skip, environment_without
+from tap import main
+
+PATTERNS = ["docker-compose.yml", "*/docker-compose*.yml", "*/*/docker-compose*.yml"]
+FILES = [path for pattern in PATTERNS for path in Path(ROOT).glob(pattern) if path.parent.name != "build"]
+RABBITMQ = {5672, 15672}
+BETWEEN_CHAT_SERVERS = {5556, 5557, 5559, 5560, 5561, 5562}
+
+
+@functools.cache
+def ports_of(file, **settings):
+    """Returns (address, port on the host, port in the container) for each published port."""
+    compose = ["docker", "compose"]
+    if not shutil.which("docker") or subprocess.run([*compose, "version"], capture_output=True).returncode:
+        raise Skip("Docker Compose is not installed")
+    environment = environment_without("BIND_HOST", "PORT", "BROKER_PORT", "COMPOSE_") | settings
+    command = [*compose, "-f", file, "--profile", "*", "config", "--format", "json"]
+    services = json.loads(subprocess.check_output(command, env=environment))["services"].values()
+    ports = [port for service in services for port in service.get("ports", [])]
+    return {(port.get("host_ip"), int(port["published"]), port["target"]) for port in ports}
+
+
+def test_each_file_publishes_only_on_loopback():
+    assert len(FILES) >= 12
+    for file in FILES:
+        assert {address for address, _, _ in ports_of(file)} <= {"127.0.0.1"}, file
+
+
+def test_bind_host_opens_all_ports_but_those_of_rabbitmq_and_between_the_chats_servers():
+    for file in FILES:
+        for address, _, target in ports_of(file, BIND_HOST="0.0.0.0"):
+            stays_closed = target in RABBITMQ | BETWEEN_CHAT_SERVERS
+            assert address == ("127.0.0.1" if stays_closed else "0.0.0.0"), (file, target)
+
+
+def test_no_two_parts_publish_the_same_port():
+    files = Path(ROOT).glob("p*/docker-compose.yml")
+    ports = [port for file in files for _, port, _ in ports_of(file) if port != 8800]  # `up` omits the lab
+    assert {5672, 5682, 5683} < set(ports) and len(ports) == len(set(ports)), sorted(ports)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
