@@ -13,7 +13,7 @@
 struct write {
     struct uuid id, form; /* digests */
     int64_t rank;         /* writes count from 1, in the order of their first step at any replica */
-    int64_t seq;          /* LOG_RECORD_NO_NUMBER if the line has none */
+    int64_t seq, epoch;   /* LOG_RECORD_NO_NUMBER if the line has none */
     enum command_effect effect;
     char type[16];                                       /* "SET" */
     char value[VALUE_KEPT + sizeof " 0123456789abcdef"]; /* as JSON; "" if the command has none */

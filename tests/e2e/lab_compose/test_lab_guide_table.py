@@ -134,6 +134,22 @@ def test_two_writes_with_one_number_get_a_cross():
         guide.ends_with("x is 1  x is 2  x is 1", "✗ the replicas differ on x")
 
 
+def test_a_discarded_write_whose_number_is_taken_gets_a_cross():
+    """A leader that has forgotten its log gives #1 to a second write. In Parte 1, a rule may count each
+    sender's writes, and a follower of Parte 4 copies the store of a later epoch."""
+    cross, for_now = "✗ the replicas differ on y", "… y differs for now: node2 has discarded y = 2"
+    for part, numbers, verdict in (
+        ("parte4", {"seq": 1, "epoch": 2}, cross),
+        ("parte4", {"seq": 1, "epoch": 1}, for_now),
+        ("parte1", {"seq": 1, "epoch": 2}, for_now),
+    ):
+        with played((part, *NODES[:2])) as guide:
+            guide.log(guide.delivery("node2", "x", "1", seq=1, epoch=2))
+            guide.log(guide.delivery("node1", "y", "2", **numbers))
+            guide.log(guide.step("node2", "discard", "y", "2", **numbers))
+            guide.ends_with(verdict)
+
+
 def test_a_write_that_only_one_side_has_discarded_differs_for_now():
     """Go-back-N delivers a later copy. A rule that drops the write has the same log until then."""
     for_now = "… x differs for now: node2 has discarded x = 2"
