@@ -23,6 +23,7 @@ struct key_history {
 struct read_check {
     struct key_access *accesses; /* owned */
     size_t count, reads;
+    size_t unknown_words;     /* GETs whose status is a word that the judge does not know */
     size_t valueless;         /* GETs that were answered "ok" without a value */
     uint32_t unknown_effect;  /* a command whose effect is unknown, or HISTORY_NONE */
     struct key_history *keys; /* owned */
@@ -86,6 +87,8 @@ static void add_access(struct read_check *check, const struct history *history, 
                       (request != NULL && request->status == OPERATION_UNKNOWN);
     bool counts = (is_write && may_happen) || (record->effect == EFFECT_READS && ok);
 
+    check->unknown_words +=
+        record->effect == EFFECT_READS && request != NULL && request->unknown_word != NAMES_NONE;
     if (record->key == NAMES_NONE || !counts) {
         return;
     }
@@ -259,24 +262,50 @@ static void explain_stale(struct verdict *verdict, const struct key_history *key
     }
 }
 
-/* Explains a read of a value that was never written. Names a refused SET of that value, if there is one. */
-static void explain_unwritten(struct verdict *verdict, const struct key_access *read)
+/* Returns a refused SET of the value that was read, or NULL. */
+static const struct operation *find_refused_set(const struct history *history, const struct key_access *read)
 {
-    const struct history *history = verdict->history;
-
     for (size_t i = 0; i < history->operation_count; i++) {
         const struct operation *request = &history->operations[i];
         const struct command_record *command = &history->commands[request->command];
         bool sets_value = command_overwrites(command) && command->key == read->key &&
                           value_written(history, command) == read->operation.value;
         if (sets_value && request->status == OPERATION_ERROR && request->invoke < read->request->complete) {
-            verdict_explain(verdict, _(", although {1}'s SET of that value was refused"),
-                            the_process(request->client));
-            verdict_cite(verdict, request->invoke, request->complete);
-            return;
+            return request;
         }
     }
-    buffer_add_string(&verdict->explanation, _(", a value that no client had set by then"));
+    return NULL;
+}
+
+/* Explains a read of a value that was never written. */
+static void explain_unwritten(struct verdict *verdict, const struct key_access *read)
+{
+    const struct operation *refused = find_refused_set(verdict->history, read);
+
+    if (refused == NULL) {
+        buffer_add_string(&verdict->explanation, _(", a value that no client had set by then"));
+        return;
+    }
+    verdict_explain(verdict, _(", although {1}'s SET of that value was refused"),
+                    the_process(refused->client));
+    verdict_cite(verdict, refused->invoke, refused->complete);
+}
+
+/* The same, if the replicas may have that value from a write that is in no log. */
+static void doubt_unwritten(struct verdict *verdict, const struct key_access *read)
+{
+    const struct operation *refused = find_refused_set(verdict->history, read);
+
+    if (refused == NULL) {
+        verdict_doubt_that(
+            verdict, _("{1} was read, but no log has a SET of that value: pass all logs, or start afresh"),
+            the_value(read->operation.value));
+        return;
+    }
+    verdict_doubt_that(
+        verdict,
+        _("{1} was read, although {2}'s {3} was refused: pass all logs, or log that status as unknown"),
+        the_value(read->operation.value), the_process(refused->client), the_command(refused->command));
 }
 
 /* Explains a violation that only the search has found. It has no short proof, so this function cites the read
@@ -332,7 +361,7 @@ static void conclude(const struct judging *judging, const struct read_check *che
     const struct key_history *shown = NULL;     /* the violation that ends first */
     const struct key_history *undecided = NULL; /* the first key on which the search gave up */
     size_t undecided_count = 0;
-    uint32_t unlogged = NAMES_NONE; /* a value that was read, and whose SET may be in no log */
+    const struct key_access *unlogged = NULL; /* a read of a value whose SET may be in no log */
 
     for (size_t i = 0; i < check->key_count; i++) {
         const struct key_history *key = &check->keys[i];
@@ -344,7 +373,7 @@ static void conclude(const struct judging *judging, const struct read_check *che
         } else if (key->found.outcome == REGISTER_LINEARIZABLE) {
             continue;
         } else if (key->found.newer_begun == REGISTER_NONE && !was_written(key) && may_hold_more(judging)) {
-            unlogged = wrong_read(key)->operation.value;
+            unlogged = wrong_read(key);
         } else {
             verdict->count++;
             bool earlier = shown == NULL ||
@@ -366,10 +395,8 @@ static void conclude(const struct judging *judging, const struct read_check *che
         verdict_count(verdict, check->valueless,
                       "%zu answered GET has no \"value\": log null for a key that is not set",
                       "%zu answered GETs have no \"value\": log null for a key that is not set");
-    } else if (unlogged != NAMES_NONE) {
-        verdict_doubt_that(
-            verdict, _("{1} was read, but no log has a SET of that value: pass all logs, or start afresh"),
-            the_value(unlogged));
+    } else if (unlogged != NULL) {
+        doubt_unwritten(verdict, unlogged);
     } else if (undecided != NULL) {
         struct text key = history_text(judging->history, undecided->accesses->key);
         verdict->outcome = OUTCOME_UNKNOWN;
@@ -393,7 +420,7 @@ void judge_linearizable(struct judging *judging, struct verdict *verdict)
     if (judging->history->operation_count > 0) {
         list_accesses(&check, judging->history);
     }
-    if (check.reads + check.valueless == 0) {
+    if (check.reads + check.valueless + check.unknown_words == 0) {
         verdict_exempt(verdict, _("no log shows what a client read"));
     } else if (judging->history->operations_unclear) {
         verdict_doubt(

@@ -49,6 +49,16 @@ void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
     buffer_free(&types);
 }
 
+void verdict_doubt_status(struct verdict *verdict, const struct operation *request)
+{
+    bool has_word = history_text(verdict->history, request->unknown_word).length > 0;
+
+    verdict_doubt_that(verdict,
+                       has_word ? _("{1} got the status \"{2}\": log ok, error or unknown in its place")
+                                : _("{1} got an answer without a status: log ok, error or unknown"),
+                       the_process(request->client), the_name(request->unknown_word));
+}
+
 void verdict_doubt_inherited(struct verdict *verdict, int64_t seq)
 {
     verdict_doubt_that(verdict, _("the commands up to number {1} are from an earlier run: start afresh"),
