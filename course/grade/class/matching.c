@@ -4,14 +4,39 @@
 
 #define NUMBER_LENGTH_MIN 5 /* a shorter number in a file's name need not be an enrolment number */
 
+/* Writes the digits of a number, or "" for any other text. A spreadsheet saves 02021002 as 2021002,
+ * 2021002.0 or 2.021.002, so these have the same digits. */
+static void find_digits(const char *number, char digits[SPELLING_MAX])
+{
+    size_t length = strlen(number);
+    size_t count = 0;
+
+    if (path_matches(number, "*[.,]0")) {
+        length -= strlen(".0");
+    } else if (path_matches(number, "*[.,]00")) {
+        length -= strlen(".00");
+    }
+    struct spelling spelling = spelling_of(STRING_OF("%.*s", (int)length, number));
+    bool is_number = spelling.words[strspn(spelling.words, "0123456789 ")] == '\0';
+    for (const char *at = spelling.words + strspn(spelling.words, "0 "); is_number && *at != '\0'; at++) {
+        if (*at != ' ') {
+            digits[count++] = *at;
+        }
+    }
+    digits[count] = '\0';
+}
+
 struct student_names student_names_of(const struct student *student, const char *earlier_entry)
 {
-    return (struct student_names){.student = student,
+    struct student_names names = {.student = student,
                                   .earlier_entry = earlier_entry,
                                   .name = spelling_of(student->name),
                                   .group = spelling_of(student->group),
                                   .number = spelling_of(student->number),
                                   .login = spelling_of(student->login)};
+
+    find_digits(student->number, names.digits);
+    return names;
 }
 
 /* VPL names a folder "Lima Ana 101 alima": the surname, the first name, the user's number and the login. */
@@ -41,6 +66,7 @@ struct submission_names submission_names_of(const struct submission *submission)
     if (submission->layout == LAYOUT_VPL) {
         split_vpl_name(&names);
     }
+    find_digits(submission->layout == LAYOUT_VPL ? names.login.words : submission->name, names.digits);
     return names;
 }
 
@@ -69,6 +95,15 @@ static bool has_same_name(const struct student_names *listed, const struct submi
            spelling_equal(&listed->login, &found->login);
 }
 
+static bool has_same_number(const struct student_names *listed, const struct submission_names *found)
+{
+    bool has_same_digits =
+        strlen(listed->digits) >= NUMBER_LENGTH_MIN && is_same(listed->digits, found->digits);
+
+    return has_same_digits || spelling_equal(&listed->number, &found->name) ||
+           spelling_equal(&listed->number, &found->login);
+}
+
 /* "Ana Maria" and "Maria Ana" are two persons, so the order of the words is ignored only where the surname
  * comes first. */
 static bool has_same_letters(const struct student_names *listed, const struct submission_names *found)
@@ -77,8 +112,8 @@ static bool has_same_letters(const struct student_names *listed, const struct su
                              strchr(listed->student->name, ',') != NULL ||
                              strchr(found->submission->name, ',') != NULL;
 
-    return spelling_equal(&listed->name, &found->name) || spelling_equal(&listed->number, &found->name) ||
-           spelling_equal(&listed->login, &found->name) || spelling_equal(&listed->number, &found->login) ||
+    return spelling_equal(&listed->name, &found->name) || has_same_number(listed, found) ||
+           spelling_equal(&listed->login, &found->name) ||
            (has_surname_first && spelling_has_same_words(&listed->name, &found->name));
 }
 
@@ -95,12 +130,24 @@ static bool is_repository_of(const char *login, const struct submission_names *f
     return end[-1] == '-' && strcasecmp(end, login) == 0;
 }
 
+/* True if a word of the submission's name is the enrolment number, as in "tp1_2021002". */
+static bool contains_number(const struct student_names *listed, const struct submission_names *found)
+{
+    for (struct text rest = text_of(found->name.words); rest.length > 0;) {
+        struct text word = text_take(&rest, ' ');
+        char digits[SPELLING_MAX];
+        find_digits(STRING_OF("%.*s", (int)word.length, word.bytes), digits);
+        bool is_number = text_is(word, listed->number.words) || is_same(listed->digits, digits);
+        if (is_number && word.length >= NUMBER_LENGTH_MIN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_decorated_name(const struct student_names *listed, const struct submission_names *found)
 {
-    bool has_number = strlen(listed->number.words) >= NUMBER_LENGTH_MIN &&
-                      text_is_one_of(text_of(listed->number.words), found->name.words);
-
-    return has_number || spelling_is_decorated(&found->name, &listed->name) ||
+    return contains_number(listed, found) || spelling_is_decorated(&found->name, &listed->name) ||
            spelling_is_decorated(&found->name, &listed->login) ||
            is_repository_of(listed->student->name, found) || is_repository_of(listed->student->login, found);
 }

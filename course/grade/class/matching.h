@@ -23,13 +23,15 @@ struct student_names {
     const struct student *student;
     const char *earlier_entry;
     struct spelling name, group, number, login;
+    char digits[SPELLING_MAX]; /* the value of the enrolment number; "" if it has none, or has letters */
 };
 
 /* The same for a submission. */
 struct submission_names {
     const struct submission *submission;
     struct spelling name;
-    struct spelling login; /* VPL's folders have one */
+    struct spelling login;     /* VPL's folders have one */
+    char digits[SPELLING_MAX]; /* the value of the name or of that login, if it is a number; or "" */
     bool is_clone;
 };
 

@@ -161,6 +161,20 @@ static const struct submission *find_resembling(const struct matcher *matcher, s
     return NULL;
 }
 
+/* Returns a submission that fits no student, or NULL. Whatever its name is, it may be this student's. Only
+ * Moodle's numbers show that it is not. */
+static const struct submission *find_unclaimed(const struct matcher *matcher, const struct student *student)
+{
+    for (size_t s = 0; s < matcher->submissions->count; s++) {
+        const struct submission *submission = &matcher->submissions->items[s];
+        bool has_both_numbers = student->moodle_id != 0 && submission->moodle_id != 0;
+        if (matcher->uses[s] == USE_FREE && !has_both_numbers) {
+            return submission;
+        }
+    }
+    return NULL;
+}
+
 static const struct roster_row *find_submitting_partner(const struct matcher *matcher, const char *group)
 {
     for (size_t r = 0; group[0] != '\0' && r < matcher->student_count; r++) {
@@ -188,6 +202,7 @@ static void check_absence(const struct matcher *matcher, size_t student)
     struct roster_row *row = &matcher->students[student];
     const struct submission *resembling = find_resembling(matcher, student);
     const struct roster_row *partner = find_submitting_partner(matcher, row->student.group);
+    const struct submission *unclaimed = find_unclaimed(matcher, &row->student);
 
     if (resembling != NULL) {
         snprintf(row->problem, sizeof row->problem,
@@ -206,6 +221,11 @@ static void check_absence(const struct matcher *matcher, size_t student)
             partner->submission->entry, row->student.group);
     } else if (fits_no_submission(matcher)) {
         snprintf(row->problem, sizeof row->problem, "%s", _("no submission has a name from the list"));
+    } else if (unclaimed != NULL) {
+        snprintf(row->problem, sizeof row->problem,
+                 _("\"%.200s\" fits no student, so it may be this one's. Give it its author's name, add its "
+                   "author to the list, or remove it"),
+                 unclaimed->entry);
     }
 }
 
@@ -244,7 +264,7 @@ static void take_moodle_number(const struct roster *roster, struct roster_row *r
 
 /* ---- the names of the rows ---- */
 
-/* One student's plain file keeps its own name, as in earlier versions. */
+/* One student's plain file keeps its own name, which stored grades have as the name of its row. */
 static const char *preferred_name(const struct roster_row *row)
 {
     const struct student *student = &row->student;

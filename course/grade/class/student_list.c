@@ -353,7 +353,14 @@ int student_list_parse(struct student_list *list, const char *name, const char *
     if (strncasecmp(unquoted, "sep=", strlen("sep=")) == 0) { /* a hint for Excel */
         text += strcspn(text, "\r\n");
     }
-    return student_list_load(list, name, csv_parse(text, find_separator(text)), error);
+    if (student_list_load(list, name, csv_parse(text, find_separator(text)), error) != 0) {
+        return ERROR_FILE;
+    }
+    if (list->count == 0) {
+        return error_set(error, ERROR_FILE, "%s has no student's name: fill it in, or leave out --students",
+                         name);
+    }
+    return 0;
 }
 
 int student_list_read(struct student_list *list, const char *path, struct error *error)

@@ -101,8 +101,8 @@ def long_thirty_odd_submissions_are_all_graded():
         students = write(folder, "students", "Maria Silva\nright\nAbsent\n")
 
         status, text, rows = grade(folder, files, "--students", students)
-        assert status == 0 and len(rows) >= 30, text
-        assert column(rows, "state") == states | packed | {"Absent": "missing"}, text
+        assert status == 2 and len(rows) >= 30, text
+        assert column(rows, "state") == states | packed | {"Absent": "not_graded"}, text
 
         full = {name for name, row in rows.items() if row["points"] == row["most"]}
         assert full == {"right", "right again", "chatty", "writes", *packed}, text
