@@ -304,9 +304,6 @@ static int write_handout(struct grading *grading, const char *name, struct buffe
     print_grading_command(grading, name, out);
     fputs(buffer_string(remarks), stdout);
     warn_of_missing_page(grading);
-    if (task->cluster != NULL) {
-        printf("  %s\n\n", _("This handout contains the solution of the other Paxos exercise."));
-    }
     return 0;
 }
 

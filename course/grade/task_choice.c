@@ -135,7 +135,18 @@ int task_choose(struct grading *grading, const char *name, struct error *error)
 {
     struct task *task = &grading->task;
 
-    if (task_find(task, name, error) != 0 || choose_interface(grading, name, error) != 0) {
+    if (task_find(task, name, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    /* A role of Paxos runs in the process that judges it, and needs the other role's solution. */
+    if (task->cluster != NULL && task->is_exercise) {
+        return error_set(
+            error, ERROR_CONFIG,
+            "%.60s is only for practice with lab try, because a submission could forge its result. "
+            "Hand out and grade the exercise consensus instead",
+            name);
+    }
+    if (choose_interface(grading, name, error) != 0) {
         return ERROR_CONFIG;
     }
     if (grading->interface == INTERFACE_RULE && grading->options.algorithm != NULL) {

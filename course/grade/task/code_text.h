@@ -7,7 +7,7 @@
 
 /* The interface that a solution implements. */
 enum interface {
-    INTERFACE_RULE, /* the functions of order.h, or a file of Paxos */
+    INTERFACE_RULE, /* the functions of order.h */
     INTERFACE_NODE, /* the node of an exercise */
     INTERFACES
 };
@@ -29,8 +29,7 @@ struct codes {
 struct codes codes_read(const struct bundle *files);
 void codes_free(struct codes *codes);
 
-/* True if the code looks like the main file of a solution with this interface. It does not recognise the
- * files of Paxos. */
+/* True if the code looks like the main file of a solution with this interface. */
 bool code_implements(const struct code *code, enum interface interface);
 
 /* Searches the code without comments for an extended regular expression. */

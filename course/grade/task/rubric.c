@@ -31,19 +31,13 @@ int rubric_init(struct rubric *rubric, const struct task *task, struct error *er
             "unknown task \"%.60s\": use parte1 to parte4, an exercise, or the path of an exercise's folder",
             task->name);
     }
-    *rubric = (struct rubric){.count = task->cluster != NULL ? CLUSTER_PROPERTIES : GUARANTEE_STORE_END};
+    *rubric = (struct rubric){.count = GUARANTEE_STORE_END};
     for (unsigned c = 0; c < rubric->count; c++) {
         struct criterion *criterion = &rubric->criteria[c];
-        if (task->cluster != NULL) {
-            criterion->name = task->cluster->properties[c].name;
-            criterion->title = _(task->cluster->properties[c].title);
-            criterion->is_progress = c == PAXOS_LIVENESS;
-        } else {
-            criterion->name = guarantee_name(c);
-            criterion->title = guarantee_title(c);
-            criterion->is_progress =
-                c == GUARANTEE_DELIVERY || c == GUARANTEE_ENTRY || c == GUARANTEE_SAME_LEADER;
-        }
+        criterion->name = guarantee_name(c);
+        criterion->title = guarantee_title(c);
+        criterion->is_progress =
+            c == GUARANTEE_DELIVERY || c == GUARANTEE_ENTRY || c == GUARANTEE_SAME_LEADER;
     }
     return 0;
 }

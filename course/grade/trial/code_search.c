@@ -43,17 +43,6 @@ static bool has_expected_name(const struct grading *grading, const char *path)
     return false;
 }
 
-static bool implements_task(const struct grading *grading, const struct code *code)
-{
-    const struct cluster_task *cluster = grading->task.cluster;
-
-    if (cluster == NULL) {
-        return code_implements(code, grading->interface);
-    }
-    return code->source.language == LANGUAGE_C && code_has_word(code, cluster->key_function) &&
-           !code_has_word(code, "main");
-}
-
 /* The file with the expected name may hold only the base class of the student's node. */
 static bool is_base_class(const struct code *code)
 {
@@ -67,7 +56,7 @@ static bool may_be_solution(const struct grading *grading, const struct code *co
         return false;
     }
     if (grading->interface == INTERFACE_RULE && code->source.language != LANGUAGE_C) {
-        return looks_right && grading->task.cluster == NULL;
+        return looks_right;
     }
     return looks_right || code->has_ending;
 }
@@ -87,8 +76,8 @@ static struct candidate examine(const struct grading *grading, const struct code
         path_matches(inside, "*/exercises/*/skeleton/*") && strstr(inside, task->name) == NULL;
     struct candidate candidate = {0};
 
-    candidate.clues[CLUE_LOOKS_RIGHT] =
-        implements_task(grading, code) || (has_expected_name(grading, path) && !is_base_class(code));
+    candidate.clues[CLUE_LOOKS_RIGHT] = code_implements(code, grading->interface) ||
+                                        (has_expected_name(grading, path) && !is_base_class(code));
     candidate.clues[CLUE_OWN_WORK] =
         !is_handout && !is_other_skeleton && !code->source.is_aside && !path_matches(inside, NO_SOLUTIONS);
     candidate.clues[CLUE_IN_TASK_FOLDER] =

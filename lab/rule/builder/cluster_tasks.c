@@ -30,17 +30,13 @@ static const struct cluster_property chat[CLUSTER_PROPERTIES] = {
     [CHAT_LAMPORT] = {"lamport", N_("Lamport order")},
     [CHAT_LIVENESS] = {"progress", N_("progress")}};
 
-#define CONSENSUS (1U << PAXOS_AGREEMENT | 1U << PAXOS_LIVENESS)
-
 static const struct cluster_task tasks[] = {
     {"paxos", "paxos", "paxos/rules", paxos},
     {"parte5", "parte5", "parte5-chat/rules", chat},
     {"paxos-acceptor", "paxos", "paxos/rules", paxos, .file = "acceptor.c",
-     .functions = "receive_prepare receive_accept", .helpers = "hold_promise has_room",
-     .key_function = "receive_accept",
-     .graded = CONSENSUS | 1U << PAXOS_PROMISES_KEPT | 1U << PAXOS_VALUES_KEPT},
+     .functions = "receive_prepare receive_accept", .helpers = "hold_promise has_room"},
     {"paxos-proposer", "paxos", "paxos/rules", paxos, .file = "proposer.c", .functions = "note_promise",
-     .helpers = "", .key_function = "note_promise", .graded = CONSENSUS},
+     .helpers = ""},
 };
 
 const struct cluster_task *cluster_task_find(const char *name)
@@ -129,16 +125,14 @@ void cluster_task_source(const struct cluster_task *task, const char *top, const
     struct piece piece;
 
     file_read(PATH_OF("%s/%s/%s", top, task->rules, task->file), SOURCE_MAX, &source);
-    if (solution != NULL) {
-        buffer_add_format(out, "#include \"%s\"\n", solution);
-    }
+    buffer_add_format(out, "#include \"%s\"\n", solution);
     for (const char *at = buffer_string(&source); *at != '\0'; at += piece.all.length) {
         piece = read_piece(at);
         struct text name = piece.name;
         if (name.length > 0 && text_is_one_of(name, task->functions)) {
             buffer_add_format(out, "\n\n%.*s;", (int)piece.signature.length, piece.signature.bytes);
         } else if (name.length == 0 || !text_is_one_of(name, task->helpers)) {
-            if (name.length > 0 && solution != NULL) {
+            if (name.length > 0) {
                 buffer_add_format(out, "\n#define %.*s(...) given_%.*s(__VA_ARGS__)\n", (int)name.length,
                                   name.bytes, (int)name.length, name.bytes);
             }

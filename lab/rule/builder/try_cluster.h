@@ -42,17 +42,15 @@ struct cluster_task {
 
     /* An exercise replaces some functions of one rule. A whole part leaves these fields empty. */
     const char *file;
-    const char *functions;    /* the names of these functions, separated by spaces */
-    const char *helpers;      /* functions that only `functions` call; they are removed too */
-    const char *key_function; /* identifies a solution under another file name */
-    unsigned graded;          /* a bit for each property that earns a point by default */
+    const char *functions; /* the names of these functions, separated by spaces */
+    const char *helpers;   /* functions that only `functions` call; they are removed too */
 };
 
 /* Returns NULL if `name` is not a task of Paxos or the chat. */
 const struct cluster_task *cluster_task_find(const char *name);
 
-/* Appends an exercise's rule from the sources in `top`, without the functions that students write. Unless
- * `solution` is NULL, the result includes that file in their place. */
+/* Appends an exercise's rule from the sources in `top`, without the functions that students write. The
+ * result includes the file `solution` in their place. */
 void cluster_task_source(const struct cluster_task *task, const char *top, const char *solution,
                          struct buffer *out);
 

@@ -18,10 +18,7 @@ from ordem import BUILD, ROOT, lab, program
 from repository_copy import copied_repository, type_in
 from tap import main
 
-SOLUTIONS = {
-    "parte3": ("order.c", "parte3-sequencer/order.c"),
-    "paxos-acceptor": ("acceptor.c", "course/tests/exercises/paxos-acceptor/textbook.c"),
-}
+SOLUTION = "parte3-sequencer/order.c"
 OWN_BUILD = {"MAKEFLAGS": "", "CC": f"{ROOT}/course/tests/tools/quick_cc"}
 
 
@@ -47,7 +44,6 @@ def hand_out(folder, task):
     """Makes and unpacks a handout, checks its links, and returns the student's folder."""
     status, text, err = lab("handout", task, "--out", f"{folder}/out", "--seed", "987654321")
     assert status == 0, text + err
-    assert ("solution of the other Paxos exercise" in text) == task.startswith("paxos"), text
 
     unpack(f"{folder}/out/{task}.zip", folder)
     unpack(f"{folder}/out/gradescope.zip", f"{folder}/autograder/source")
@@ -170,7 +166,7 @@ def long_a_solved_handout_gets_its_points_from_each_service():
         public = [student, classroom, vpl_server]
 
         # No public folder contains the solution or the seed.
-        solution = read(ROOT, SOLUTIONS["parte3"][1])
+        solution = read(ROOT, SOLUTION)
         secret = "hold_back_take(&order->held"
         assert secret in solution and "PART_HAS" not in read(student, "order.c")
 
@@ -194,18 +190,14 @@ def long_a_solved_handout_gets_its_points_from_each_service():
         check_classroom(classroom, solution)
 
 
-def long_handouts_build_from_their_own_sources():
-    for task, (name, path) in SOLUTIONS.items():
-        with tempfile.TemporaryDirectory() as folder:
-            student = hand_out(folder, task)
-            handed_out = shell(student, f"find . -name {name} -exec cat {{}} +")
-            assert "paxos_record(out, RECORD_ACCEPTED" not in handed_out
-
-            write(student, name, read(ROOT, path))
-            shell(student, "bash ./lab try", TRY_MAKE="make", **OWN_BUILD)
-            shell(folder, "make -C autograder/source/.ordem -f autograde.mk build/grader", **OWN_BUILD)
-            all_points = len(read(student, "points.txt").splitlines())
-            assert gradescope(folder, name, read(ROOT, path))["score"] == all_points
+def long_a_handout_builds_from_its_own_sources():
+    with tempfile.TemporaryDirectory() as folder:
+        student = hand_out(folder, "parte3")
+        write(student, "order.c", read(ROOT, SOLUTION))
+        shell(student, "bash ./lab try", TRY_MAKE="make", **OWN_BUILD)
+        shell(folder, "make -C autograder/source/.ordem -f autograde.mk build/grader", **OWN_BUILD)
+        all_points = len(read(student, "points.txt").splitlines())
+        assert gradescope(folder, "order.c", read(ROOT, SOLUTION))["score"] == all_points
 
 
 # No sanitizer: rules are compiled without one.
