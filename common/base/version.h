@@ -2,6 +2,6 @@
 #ifndef ORDEM_VERSION_H
 #define ORDEM_VERSION_H
 
-#define ORDEM_VERSION "1.16.0"
+#define ORDEM_VERSION "2.0.0"
 
 #endif
