@@ -1,19 +1,18 @@
 #!/bin/sh
-# Writes a copy of a chat's rule of a version up to 1.10, with today's names. `compile` uses it for a saved scene.
+# Gives today's names to a chat's rule of a version up to 1.10. migrate.sh uses it.
 #
-#     sh chat_names.sh FILE COPY COMPILER [OPTION...]
+#     sh chat_names.sh FILE COMPILER [OPTION...]
 #
 # The compiler says to which struct each member belongs, so the student's variables and structs keep their names.
 set -eu
 export LC_ALL=C
-file=$1 copy=$2
-shift 2
+file=$1
+shift
 
-edit() { sed -E -i "$1" "$copy"; }
+edit() { sed -E -i "$1" "$file"; }
 
 # ---- types, constants and functions ----
 
-{ printf '#line 1 "%s"\n' "$(printf %s "$file" | sed 's/["\?]/\\&/g')" && cat "$file"; } >"$copy"
 edit '1b
     s/\breplication_note(_type)?\b/replication_message\1/g
     s/\b(struct|enum)\s+notice(_type)?\b/\1 coordination_message\2/g
@@ -70,12 +69,12 @@ members="
 # Each use of such a name gets a number, as in x->note__use7. The compiler then names the struct that lacks it.
 edit "1b; s/(\.|->)(\s*)($of_primary|$of_candidate|$of_backup|$of_message|$others)\b/\1\2\3__use@/g"
 edit '/^\s*#\s*include/ s/__use@//g'
-numbered=$(awk '{ while (sub(/__use@/, "__use" (count + 1))) count++; print }' "$copy")
-printf '%s\n' "$by_type" "$numbered" >"$copy"
+numbered=$(awk '{ while (sub(/__use@/, "__use" (count + 1))) count++; print }' "$file")
+printf '%s\n' "$by_type" "$numbered" >"$file"
 
 # Turns the errors of GCC or Clang into commands of sed, such as s/note__use7/replication_action@note/.
 find_structs() {
-    "$@" -fsyntax-only -fdiagnostics-color=never -w "$copy" 2>&1 | sed -E -n "/error: /!d
+    "$@" -fsyntax-only -fdiagnostics-color=never -w "$file" 2>&1 | sed -E -n "/error: /!d
         s/.*struct (\w+)'[^']*'((\w+)__use[0-9]+)'.*/s|\\\\b\2\\\\b|\1@\3|/p; t
         s/.*'((\w+)__use[0-9]+)'.*struct (\w+)'.*/s|\\\\b\1\\\\b|\3@\2|/p; t
         s/.*'((\w+)__use[0-9]+)'.*/s|\\\\b\1\\\\b|\2|/p"

@@ -1,0 +1,34 @@
+#!/bin/sh
+# Gives today's names to a rule that a user edited and saved in a scene. A saved scene is stored data, so a change that
+# renames or removes something that the rules use needs a migration here.
+#
+#     sh migrate.sh FILE PLACE COPIES COMPILER [OPTION...]
+#
+# It edits FILE. PLACE is that rule's path in the sources, and COPIES is the scene's folder of rules.
+set -eu
+export LC_ALL=C
+file=$1 place=$2 copies=$3
+shift 3
+
+edit() { sed -E -i "$1" "$file"; }
+
+# Up to 1.5.0, these headers were directly in common/.
+for header in common/base/*.h common/json/*.h common/log/*.h common/system/*.h; do
+    echo "s,\"common/${header##*/}\",\"$header\","
+done | sed -i -f - "$file"
+
+case $place in
+parte5-chat/rules/berkeley.c)
+    # Up to 1.13.0, a correction had the type of a clock. Both types have the same layout.
+    edit 's/\b(\w+)->by\[/((struct berkeley_clock *)\1->items)[/g'
+    ;;
+parte5-chat/rules/replication_idle.c)
+    # Up to 1.16.0, a group could have peers of an older version. That set is now always empty.
+    edit 's/\b\w+->older_peers\b/(uint64_t){0}/g'
+    ;;
+esac
+
+# Up to 1.10.0, the chat's rules had other names.
+if [ "${place##*.}" = c ] && grep -qs 'struct notice {' "$copies/coordination.h"; then
+    sh "${0%/*}/chat_names.sh" "$file" "$@" -c -o /dev/null
+fi
