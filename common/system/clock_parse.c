@@ -2,68 +2,9 @@
 #include "common/system/clock.h"
 
 #include <string.h>
+#include <time.h>
 
 #define SECOND INT64_C(1000000) /* in microseconds */
-
-/* ---- parsing Ordem's own format ---- */
-
-static bool read_digits(const char *digits, size_t count, int64_t *number)
-{
-    return text_to_int((struct text){digits, count}, 0, INT64_MAX, number);
-}
-
-/* Days from 1970-01-01 to a date of the Gregorian calendar (Howard Hinnant, "chrono-compatible date
- * algorithms"). */
-static int64_t days_from_civil(int64_t year, int64_t month, int64_t day)
-{
-    year -= month <= 2;
-    int64_t era = (year >= 0 ? year : year - 399) / 400;
-    int64_t year_of_era = year - era * 400;
-    int64_t day_of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-    int64_t day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-    return era * 146097 + day_of_era - 719468;
-}
-
-static bool is_date(int64_t year, int64_t month, int64_t day)
-{
-    int64_t next_month = month == 12 ? days_from_civil(year + 1, 1, 1) : days_from_civil(year, month + 1, 1);
-
-    return month >= 1 && month <= 12 && day >= 1 && days_from_civil(year, month, day) < next_month;
-}
-
-bool clock_parse(struct text text, int64_t *wall_us)
-{
-    const char *s = text.bytes;
-    int64_t year;
-    int64_t month;
-    int64_t day;
-    int64_t hour;
-    int64_t minute;
-    int64_t second;
-    int64_t micro;
-
-    if (text.length != CLOCK_TEXT_LENGTH) {
-        return false;
-    }
-    bool has_date = read_digits(s, 4, &year) && s[4] == '-' && read_digits(s + 5, 2, &month) && s[7] == '-' &&
-                    read_digits(s + 8, 2, &day);
-    if (!has_date || !is_date(year, month, day) || s[10] != 'T') {
-        return false;
-    }
-    bool has_time = read_digits(s + 11, 2, &hour) && s[13] == ':' && read_digits(s + 14, 2, &minute) &&
-                    s[16] == ':' && read_digits(s + 17, 2, &second);
-    if (!has_time || hour > 23 || minute > 59 || second > 59) {
-        return false;
-    }
-    if (s[19] != '.' || !read_digits(s + 20, 6, &micro) || s[26] != 'Z') {
-        return false;
-    }
-    *wall_us =
-        (((days_from_civil(year, month, day) * 24 + hour) * 60 + minute) * 60 + second) * SECOND + micro;
-    return true;
-}
-
-/* ---- parsing the formats of other programs ---- */
 
 /* Consumes up to `most` digits. Returns false if there are fewer than `least`. */
 static bool take_digits(struct text *text, size_t least, size_t most, int64_t *number)
@@ -124,8 +65,8 @@ static bool take_zone(struct text *text, int64_t *east_us)
     return hours < 24 && minutes < 60;
 }
 
-/* Converts "2026-11-21T" or "2026/11/21 " to days since 1970. */
-static bool take_date(struct text *text, int64_t *days)
+/* Converts "2026-11-21T" or "2026/11/21 " to seconds since 1970. */
+static bool take_date(struct text *text, int64_t *seconds)
 {
     int64_t year;
     int64_t month;
@@ -135,20 +76,21 @@ static bool take_date(struct text *text, int64_t *days)
         !take_one_of(text, "-/") || !take_digits(text, 1, 2, &day) || !take_one_of(text, "Tt _")) {
         return false;
     }
-    *days = days_from_civil(year, month, day);
-    return is_date(year, month, day);
+    struct tm date = {.tm_year = (int)year - 1900, .tm_mon = (int)month - 1, .tm_mday = (int)day};
+    *seconds = timegm(&date);
+    return date.tm_mon == month - 1 && date.tm_mday == day; /* timegm turns 31 February into a day of March */
 }
 
 static bool read_calendar(struct text text, int64_t *wall_us)
 {
-    int64_t days = 0;
+    int64_t midnight = 0;
     int64_t hour;
     int64_t minute;
     int64_t second = 0;
     int64_t fraction = 0;
     int64_t east_us;
 
-    if (text.length > 4 && strchr("-/", text.bytes[4]) != NULL && !take_date(&text, &days)) {
+    if (text.length > 4 && strchr("-/", text.bytes[4]) != NULL && !take_date(&text, &midnight)) {
         return false;
     }
     if (!take_digits(&text, 1, 2, &hour) || !take_one_of(&text, ":") || !take_digits(&text, 2, 2, &minute)) {
@@ -163,7 +105,7 @@ static bool read_calendar(struct text text, int64_t *wall_us)
     if (!take_zone(&text, &east_us) || text.length > 0 || hour > 23 || minute > 59 || second > 60) {
         return false;
     }
-    *wall_us = (((days * 24 + hour) * 60 + minute) * 60 + second) * SECOND + fraction - east_us;
+    *wall_us = (midnight + (hour * 60 + minute) * 60 + second) * SECOND + fraction - east_us;
     return true;
 }
 
@@ -194,8 +136,24 @@ static bool read_number(struct text text, int64_t *wall_us)
     return true;
 }
 
+bool clock_parse(struct text text, int64_t *wall_us)
+{
+    static const char form[CLOCK_TEXT_LENGTH + 1] =
+        "9999-19-39T29:59:59.999999Z"; /* with the largest digits */
+
+    if (text.length != CLOCK_TEXT_LENGTH) {
+        return false;
+    }
+    for (size_t i = 0; i < text.length; i++) {
+        int least = form[i] >= '0' && form[i] <= '9' ? '0' : form[i];
+        if (text.bytes[i] < least || text.bytes[i] > form[i]) {
+            return false;
+        }
+    }
+    return read_calendar(text, wall_us);
+}
+
 bool clock_parse_any(struct text text, int64_t *wall_us)
 {
-    return clock_parse(text, wall_us) || read_calendar(text_trim(text), wall_us) ||
-           read_number(text_trim(text), wall_us);
+    return read_calendar(text_trim(text), wall_us) || read_number(text_trim(text), wall_us);
 }
