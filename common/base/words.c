@@ -2,6 +2,7 @@
 
 #include "common/base/text.h"
 #include "common/base/words_locale.h"
+#include "common/system/program.h"
 
 #include <libgen.h>
 #include <limits.h>
@@ -26,7 +27,7 @@ static void bind_catalogue(void)
     const char *beside = getenv(WORDS_PROGRAM_VARIABLE);
     char program[PATH_MAX];
 
-    if (realpath(beside != NULL ? beside : "/proc/self/exe", program) == NULL) {
+    if (realpath(beside != NULL ? beside : PROGRAM_SELF, program) == NULL) {
         return;
     }
     const char *folder = dirname(program);

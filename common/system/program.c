@@ -30,25 +30,15 @@ static void open_closed_streams(void)
     }
 }
 
-/* podman-compose 1.3 passes LOG_LEVEL=${LOG_LEVEL:-info} unexpanded if the shell has no LOG_LEVEL. */
-static void expand_defaults(void)
-{
-    for (size_t i = 0; environ[i] != NULL; i++) {
-        char name[64];
-        char inner[64];
-        char value[256];
-        if (sscanf(environ[i], "%63[^=]=${%63[^:]:-%255[^}]", name, inner, value) == 3 &&
-            strcmp(name, inner) == 0) {
-            setenv(name, value, 1);
-        }
-    }
-}
-
 void program_start(void)
 {
     open_closed_streams();
-    expand_defaults();
     words_open();
+}
+
+bool program_path(char path[PATH_MAX])
+{
+    return realpath(PROGRAM_SELF, path) != NULL;
 }
 
 const char *program_command(void)

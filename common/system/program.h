@@ -2,10 +2,17 @@
 #ifndef ORDEM_PROGRAM_H
 #define ORDEM_PROGRAM_H
 
+#include <limits.h>
 #include <stdbool.h>
 
-/* Repairs closed standard streams and unexpanded variables, and selects the user's language. */
+/* Repairs closed standard streams, and selects the user's language. */
 void program_start(void);
+
+/* The file of this program. It also starts this program after a build has replaced that file. */
+#define PROGRAM_SELF "/proc/self/exe"
+
+/* Writes the full path of this program's file. Returns false, and sets errno, if it cannot. */
+bool program_path(char path[PATH_MAX]);
 
 /* This program as a suggested command begins: as the user typed it, and in quotes if its path needs them. */
 const char *program_command(void);

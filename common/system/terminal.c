@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -79,6 +80,14 @@ void terminal_set_echo(bool echoes)
 }
 
 /* ---- what the screen can show ---- */
+
+struct terminal_size terminal_size(int descriptor)
+{
+    struct winsize size = {0};
+
+    (void)ioctl(descriptor, TIOCGWINSZ, &size);
+    return (struct terminal_size){size.ws_col, size.ws_row};
+}
 
 bool terminal_has_escapes(int descriptor)
 {

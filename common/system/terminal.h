@@ -17,6 +17,13 @@ void terminal_save_modes(void);
 
 void terminal_set_echo(bool echoes);
 
+struct terminal_size {
+    unsigned short columns, rows;
+};
+
+/* Both are 0 if the descriptor is not a terminal, or if its size is not known yet. */
+struct terminal_size terminal_size(int descriptor);
+
 /* True if the descriptor is a terminal that understands escape sequences: TERM is not "dumb". */
 bool terminal_has_escapes(int descriptor);
 

@@ -14,7 +14,6 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 #include <wchar.h>
 
@@ -134,9 +133,9 @@ static size_t cursor_column(void)
 
 static size_t screen_columns(void)
 {
-    struct winsize size;
+    size_t columns = terminal_size(STDOUT_FILENO).columns;
 
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+    return columns > 0 ? columns : 80;
 }
 
 /* The terminal of a container's main process is also its log. `docker compose up` prints the container's name

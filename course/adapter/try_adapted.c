@@ -5,6 +5,7 @@
 #include "common/base/words.h"
 #include "common/config.h"
 #include "common/system/file.h"
+#include "common/system/program.h"
 #include "course/adapter/rule_node.h"
 #include "course/adapter/rule_run.h"
 #include "course/engine/command/answer.h"
@@ -370,7 +371,7 @@ static int open_trial(struct rule_trial *trial, struct error *error)
     int64_t percent = trial->exercise.work_percent * runs / USUAL_RUNS;
     trial->exercise.work_percent = percent > 0 ? (int)percent : 1;
 
-    if (realpath("/proc/self/exe", program) == NULL) {
+    if (!program_path(program)) {
         return error_set(error, ERROR_PROCESS, "the simulation could not be built");
     }
     trial->solution = (struct solution){LANGUAGE_UNKNOWN, trial->rule, "."};

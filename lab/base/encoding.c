@@ -1,14 +1,12 @@
 /* This file converts by hand, because Windows and browsers have no iconv. */
 #include "lab/base/encoding.h"
 
-#include "common/base/min_max.h"
 #include "common/base/typed.h"
 #include "common/system/file.h"
 
 #include <errno.h>
 
 #define FILE_MAX (4 * 1024 * 1024)
-#define SAMPLE   4096 /* bytes that are examined to detect UTF-16 */
 
 #define BYTE_ORDER_MARK 0xFEFF
 
@@ -27,28 +25,12 @@ static uint32_t cp1252_code(unsigned char byte)
 
 /* ---- UTF-16 ---- */
 
-/* Source code and logs are mostly ASCII. So without a byte-order mark, UTF-16 has a zero in every other byte.
- */
 enum byte_order utf16_order(struct text start)
 {
-    size_t length = MIN(start.length, SAMPLE);
-    size_t zeros[2] = {0, 0}; /* at even and at odd offsets */
-
     if (text_skip(&start, "\xFF\xFE")) {
         return LOW_BYTE_FIRST;
     }
-    if (text_skip(&start, "\xFE\xFF")) {
-        return HIGH_BYTE_FIRST;
-    }
-    for (size_t i = 0; i < length; i++) {
-        zeros[i % 2] += start.bytes[i] == '\0';
-    }
-    bool has_many_zeros = length >= 4 && zeros[0] + zeros[1] > length / 3;
-    bool is_one_sided = 4 * MIN(zeros[0], zeros[1]) <= MAX(zeros[0], zeros[1]);
-    if (!has_many_zeros || !is_one_sided) {
-        return NOT_UTF16;
-    }
-    return zeros[0] < zeros[1] ? LOW_BYTE_FIRST : HIGH_BYTE_FIRST;
+    return text_skip(&start, "\xFE\xFF") ? HIGH_BYTE_FIRST : NOT_UTF16;
 }
 
 bool encoding_is_utf16(struct text bytes)

@@ -6,7 +6,7 @@
 
 enum byte_order { NOT_UTF16, LOW_BYTE_FIRST, HIGH_BYTE_FIRST };
 
-/* Detects UTF-16 by the first bytes of a file. */
+/* Detects UTF-16 by the byte-order mark at the start of a file. */
 enum byte_order utf16_order(struct text start);
 bool encoding_is_utf16(struct text bytes);
 

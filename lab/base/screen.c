@@ -2,9 +2,9 @@
 
 #include "common/base/buffer.h"
 #include "common/base/words.h"
+#include "common/system/terminal.h"
 
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/param.h>
 
 #define ROWS_MIN  24 /* a smaller window scrolls */
@@ -17,18 +17,18 @@ struct omissions {
 
 void screen_open(struct screen *screen, FILE *output, size_t used_rows)
 {
-    struct winsize size = {0};
+    struct terminal_size size = terminal_size(fileno(output));
 
     *screen = (struct screen){.out = output};
-    if (ioctl(fileno(output), TIOCGWINSZ, &size) != 0 || size.ws_col == 0) {
+    if (size.columns == 0) {
         return;
     }
     FILE *draft = open_memstream(&screen->draft, &screen->draft_length);
     if (draft != NULL) {
         screen->out = draft;
         screen->terminal = output;
-        screen->columns = size.ws_col;
-        screen->rows = (size_t)MAX(size.ws_row, ROWS_MIN) - 1 - used_rows; /* one is for the shell's prompt */
+        screen->columns = size.columns;
+        screen->rows = (size_t)MAX(size.rows, ROWS_MIN) - 1 - used_rows; /* one is for the shell's prompt */
     }
 }
 

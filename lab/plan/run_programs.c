@@ -2,6 +2,7 @@
 
 #include "common/config.h"
 #include "common/system/file.h"
+#include "common/system/program.h"
 #include "lab/base/subprocess.h"
 
 #include <errno.h>
@@ -12,13 +13,12 @@
 
 int run_program_folder(char *out, size_t size, struct error *error)
 {
-    ssize_t length = readlink("/proc/self/exe", out, size - 1);
+    char path[PATH_MAX];
 
-    if (length <= 0) {
-        return error_set_errno(error, ERROR_FILE, errno, "/proc/self/exe");
+    if (!program_path(path)) {
+        return error_set_errno(error, ERROR_FILE, errno, "%s", PROGRAM_SELF);
     }
-    out[length] = '\0';
-    *strrchr(out, '/') = '\0';
+    snprintf(out, size, "%.*s", (int)(strrchr(path, '/') - path), path);
     return 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/container_of.h"
 #include "common/memory.h"
+#include "common/system/terminal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,10 +24,13 @@ struct waiting_client {
 
 static int open_terminal(struct console *console, struct error *error)
 {
+    struct terminal_size own = terminal_size(STDOUT_FILENO);
     struct winsize size = {.ws_row = 24, .ws_col = 80};
     struct termios raw = {0};
 
-    (void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
+    if (own.columns > 0) {
+        size = (struct winsize){.ws_row = own.rows, .ws_col = own.columns};
+    }
     cfmakeraw(&raw);
     if (openpty(&console->master, &console->slave, console->terminal, &raw, &size) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", "/dev/ptmx");

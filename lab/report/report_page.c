@@ -1,8 +1,9 @@
 #include "lab/report/report_page.h"
 
+#include "common/system/terminal.h"
 #include "lab/base/program_image.h"
 #include "lab/base/wrap.h"
-#include <sys/ioctl.h>
+#include <unistd.h>
 
 #define LINE_WIDTH 100 /* if `out` is not a terminal */
 
@@ -10,13 +11,11 @@
 
 struct page page_on(FILE *out, bool colour)
 {
-    struct winsize size;
-    struct page page = {.out = out, .colour = colour};
+    struct page page = {.out = out, .colour = colour, .width = terminal_size(fileno(out)).columns};
 
-    if (ioctl(fileno(out), TIOCGWINSZ, &size) == 0) {
-        /* Docker gives a terminal its size only after the container has started. */
-        bool awaits_size = size.ws_col == 0 && program_is_in_part_image();
-        page.width = awaits_size ? USUAL_WIDTH : size.ws_col;
+    /* Docker gives a terminal its size only after the container has started. */
+    if (page.width == 0 && isatty(fileno(out)) && program_is_in_part_image()) {
+        page.width = USUAL_WIDTH;
     }
     return page;
 }

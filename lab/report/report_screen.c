@@ -1,11 +1,11 @@
 /* A judgement on one screen. The length of its sentences depends on the logs and on the language, so this
  * module drafts the screen in memory, and leaves out more and more until the draft fits. */
 #include "common/base/words.h"
+#include "common/system/terminal.h"
 #include "lab/report/luck.h"
 #include "lab/report/report_parts.h"
 
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/param.h>
 
 #define SCREEN_ROWS_MIN 24
@@ -282,10 +282,9 @@ static struct layout choose_layout(const struct page *page, size_t rows, struct 
 void report_screen(const struct report *report, FILE *out, bool colour, struct text footer)
 {
     struct page page = page_on(out, colour);
-    struct winsize size = {0};
+    size_t height = terminal_size(fileno(out)).rows;
+    size_t rows = MAX(height, SCREEN_ROWS_MIN) - 1; /* the shell's prompt needs the last one */
 
-    (void)ioctl(fileno(out), TIOCGWINSZ, &size);
-    size_t rows = (size_t)MAX(size.ws_row, SCREEN_ROWS_MIN) - 1; /* the shell's prompt needs the last one */
     page.report = report;
     print_screen(&page, choose_layout(&page, rows, footer));
     fflush(out);

@@ -6,6 +6,7 @@
 #include "common/memory.h"
 #include "common/system/directory.h"
 #include "common/system/file.h"
+#include "common/system/program.h"
 #include "lab/run/broker.h"
 
 #include <errno.h>
@@ -93,7 +94,7 @@ static void start_daemon(struct broker_lease *lease, uv_loop_t *loop)
         listen(listener, BACKLOG) == 0) {
         char *words[] = {(char *)"lab", (char *)"keep", NULL};
         uv_stdio_container_t input = {.flags = UV_INHERIT_FD, .data.fd = listener};
-        const uv_process_options_t options = {.file = "/proc/self/exe",
+        const uv_process_options_t options = {.file = PROGRAM_SELF,
                                               .args = words,
                                               .cwd = "/",
                                               .stdio = &input,

@@ -4,6 +4,7 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/file.h"
+#include "common/system/program.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -131,7 +132,7 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
         [STDERR_FILENO] = {.flags = UV_INHERIT_FD, .data.fd = output},
     };
     uv_pipe_init(loop, &child->input, 0);
-    const uv_process_options_t process = {.file = "/proc/self/exe",
+    const uv_process_options_t process = {.file = PROGRAM_SELF,
                                           .args = arguments,
                                           .env = list_variables(options),
                                           .cwd = options->folder,

@@ -311,13 +311,11 @@ static void put_unit(struct buffer *out, uint32_t unit, bool big_endian)
     buffer_add_char(out, (char)(big_endian ? unit : unit >> 8));
 }
 
-static struct buffer to_utf16(struct text text, bool big_endian, bool mark)
+static struct buffer to_utf16(struct text text, bool big_endian)
 {
     struct buffer out = {0};
 
-    if (mark) {
-        put_unit(&out, 0xFEFF, big_endian);
-    }
+    put_unit(&out, 0xFEFF, big_endian);
     for (size_t i = 0; i < text.length;) {
         unsigned char lead = (unsigned char)text.bytes[i++];
         int more = (lead >= 0x80) + (lead >= 0xE0) + (lead >= 0xF0); /* continuation bytes */
@@ -342,12 +340,10 @@ static void utf16_and_gzip_are_read(void **state)
     make_run(&made);
     struct buffer text = as_json_lines(&made);
     for (int big_endian = 0; big_endian < 2; big_endian++) {
-        for (int mark = 0; mark < 2; mark++) {
-            struct buffer encoded = to_utf16(buffer_text(&text), big_endian, mark);
-            write_file("run", buffer_text(&encoded));
-            expect_good("run", "UTF-16");
-            buffer_free(&encoded);
-        }
+        struct buffer encoded = to_utf16(buffer_text(&text), big_endian);
+        write_file("run", buffer_text(&encoded));
+        expect_good("run", "UTF-16");
+        buffer_free(&encoded);
     }
 
     gzFile packed = gzopen(PATH_OF("%s/run", folder), "wb");

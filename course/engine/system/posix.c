@@ -1,4 +1,5 @@
 /* system.h on Linux and macOS. */
+#include "common/system/program.h"
 #include "course/engine/system/system.h"
 
 #include <dirent.h>
@@ -155,7 +156,7 @@ const char *system_program_name(void)
 
 bool system_program_path(char path[PATH_MAX])
 {
-    return system_resolve("/proc/self/exe", path);
+    return system_resolve(PROGRAM_SELF, path);
 }
 #endif
 

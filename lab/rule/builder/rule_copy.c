@@ -1,10 +1,10 @@
 #include "lab/rule/builder/rule_copy.h"
 
 #include "common/system/directory.h"
-#include "lab/base/encoding.h"
 #include "lab/sim/order_search/try.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #define SOURCE_MAX (1024 * 1024)
 
@@ -27,16 +27,25 @@ static bool copy_own_rule(const struct task *task, const char *replaced, const c
     return is_copied;
 }
 
+/* A scene's folder is flat: the files of recovery/ lie beside the others. */
+static bool copy_sources(const char *rules, const char *copy)
+{
+    const char *recovery = PATH_OF("%s/recovery", rules);
+
+    return directory_copy(rules, "*.[ch]", copy) &&
+           (access(recovery, F_OK) != 0 || directory_copy(recovery, "*.[ch]", copy));
+}
+
 static bool copy_rules(const struct task *task, const char *replaced, const char *path, const char *copy)
 {
     const char *rules = PATH_OF("%s/%s", task->top, task->folder);
 
     if (path == NULL) {
-        return directory_copy(rules, "*.[ch]", copy);
+        return copy_sources(rules, copy);
     }
     /* The file may include headers from its folder. The task's own headers replace their namesakes. */
     const char *own_folder = PATH_OF("%.*s.", (int)(basename(path) - path), path);
-    return directory_copy(own_folder, "*.h", copy) && directory_copy(rules, "*.[ch]", copy) &&
+    return directory_copy(own_folder, "*.h", copy) && copy_sources(rules, copy) &&
            copy_own_rule(task, replaced, path, copy);
 }
 
@@ -47,14 +56,4 @@ void rule_copy_make(const struct task *task, const char *replaced, const char *p
     if (directory_remove(copy, NULL) == 0 && copy_rules(task, replaced, path, copy)) {
         setenv(TRY_COPY_VARIABLE, copy, 1);
     }
-}
-
-bool rule_copy_as_utf8(const char *path, const char *folder)
-{
-    char *text = utf8_from_file(path);
-    bool copied =
-        text != NULL && file_replace(PATH_OF("%s/%s", folder, basename(path)), text_of(text), 0666) == 0;
-
-    free(text);
-    return copied;
 }

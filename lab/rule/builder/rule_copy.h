@@ -9,7 +9,4 @@
  * not NULL, that file takes the place of the rule `replaced`. Without a copy, the variable stays unset. */
 void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program);
 
-/* Copies a text file of any encoding into a folder. Returns false if it cannot. */
-bool rule_copy_as_utf8(const char *path, const char *folder);
-
 #endif

@@ -15,7 +15,6 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define SOURCE_MAX (1024 * 1024) /* bytes of a rule or a header; a compiler needs 60 times as many */
@@ -120,58 +119,30 @@ static int build_cluster(const struct task *task, const char *replaced, const ch
     return task_compile(task, replaced, path, program, error);
 }
 
-/* ---- rules in UTF-16 ---- */
+/* ---- files that a compiler cannot take ---- */
 
-static bool is_utf16_file(const char *path)
+static int check_file(const char *path, struct error *error)
 {
     struct buffer bytes = {0};
-    bool is_utf16 = file_read(path, SOURCE_MAX, &bytes) == 0 && encoding_is_utf16(buffer_text(&bytes));
+    bool is_too_large = file_read(path, SOURCE_MAX, &bytes) == EFBIG;
+    bool is_utf16 = encoding_is_utf16(buffer_text(&bytes));
 
     buffer_free(&bytes);
-    return is_utf16;
-}
-
-/* Compilers cannot read UTF-16, which some Windows editors write. If the rule or a header beside it has that
- * encoding, copies them to PROGRAM.utf8, and returns the copy of the rule. Otherwise returns `rule`. */
-static const char *convert_rule(const char *rule, const char *program, char copy[PATH_MAX])
-{
-    const char *folder = PATH_OF("%s.utf8", program);
-    glob_t headers = {0};
-    bool is_needed = is_utf16_file(rule);
-
-    glob(PATH_OF("%.*s*.h", (int)(basename(rule) - rule), rule), 0, NULL, &headers);
-    for (size_t i = 0; i < headers.gl_pathc; i++) {
-        is_needed = is_needed || is_utf16_file(headers.gl_pathv[i]);
-    }
-    bool copied = is_needed && directory_remove(folder, NULL) == 0 &&
-                  directory_make(folder, "cd", NULL) == 0 && rule_copy_as_utf8(rule, folder);
-    for (size_t i = 0; copied && i < headers.gl_pathc; i++) {
-        copied = rule_copy_as_utf8(headers.gl_pathv[i], folder);
-    }
-    globfree(&headers);
-    if (!copied) {
-        return rule;
-    }
-    return path_format(copy, "%s/%s", folder, basename(rule));
-}
-
-/* ---- the size ---- */
-
-static int check_file_size(const char *path, struct error *error)
-{
-    struct stat status;
-
-    if (stat(path, &status) == 0 && status.st_size > SOURCE_MAX) {
+    if (is_too_large) {
         return error_set(error, ERROR_CONFIG, "%.200s is too large for a rule: the limit is %d KiB", path,
                          SOURCE_MAX / 1024);
+    }
+    if (is_utf16 && rule_source_language(path) != RULE_IN_PYTHON &&
+        rule_source_language(path) != RULE_IN_JAVA) {
+        return error_set(error, ERROR_CONFIG, "%.200s is in UTF-16: save it as UTF-8", path);
     }
     return 0;
 }
 
 /* Checks the rule, and the headers beside it that it names. ERROR_CONFIG. */
-static int check_sizes(const char *rule, struct error *error)
+static int check_files(const char *rule, struct error *error)
 {
-    if (check_file_size(rule, error) != 0) {
+    if (check_file(rule, error) != 0) {
         return ERROR_CONFIG;
     }
     char *source = utf8_from_file(rule);
@@ -181,7 +152,7 @@ static int check_sizes(const char *rule, struct error *error)
     glob(PATH_OF("%.*s*.h", (int)(basename(rule) - rule), rule), 0, NULL, &headers);
     for (size_t i = 0; code == 0 && source != NULL && i < headers.gl_pathc; i++) {
         if (strstr(source, basename(headers.gl_pathv[i])) != NULL) {
-            code = check_file_size(headers.gl_pathv[i], error);
+            code = check_file(headers.gl_pathv[i], error);
         }
     }
     globfree(&headers);
@@ -191,7 +162,7 @@ static int check_sizes(const char *rule, struct error *error)
 
 /* ---- the whole program ---- */
 
-/* `rule` is the user's file, or its copy in UTF-8. The compiler's errors name a file below the current folder
+/* The compiler's errors name a file below the current folder
  * by its relative path. */
 static int build_short(const struct task *task, struct rule_choice choice, const char *rule,
                        const char *program, struct error *error)
@@ -229,15 +200,11 @@ static int build_for_file(const struct task *task, const char *file, const char 
 
 static int build(const struct task *task, struct rule_choice choice, const char *program, struct error *error)
 {
-    char copy[PATH_MAX];
     const char *rule = choice.file != NULL ? choice.file : task->own_rule;
     enum rule_language language = rule_source_language(rule);
 
     if (language == RULE_IN_PYTHON || language == RULE_IN_JAVA) {
         return build_for_file(task, rule, program, error);
-    }
-    if (choice.file != NULL || task->is_short) {
-        rule = convert_rule(rule, program, copy);
     }
     char absolute[PATH_MAX];
     const char *path = realpath(rule, absolute) != NULL ? absolute : rule;
@@ -270,7 +237,9 @@ static int build(const struct task *task, struct rule_choice choice, const char 
 int try_program_build(const struct task *task, struct rule_choice choice, char program[PATH_MAX],
                       struct error *error)
 {
-    if (choice.file != NULL && check_sizes(choice.file, error) != 0) {
+    const char *rule = choice.file != NULL ? choice.file : task->own_rule;
+
+    if ((choice.file != NULL || task->is_short) && check_files(rule, error) != 0) {
         return ERROR_CONFIG;
     }
     if (find_place(task, choice, program, error) != 0) {
@@ -283,10 +252,8 @@ int try_program_build(const struct task *task, struct rule_choice choice, char p
 int try_program_build_piped(const struct task *task, const char *file, const char *program,
                             struct error *error)
 {
-    char copy[PATH_MAX];
-
-    if (check_sizes(file, error) != 0) {
+    if (check_files(file, error) != 0) {
         return ERROR_CONFIG;
     }
-    return task_compile(task, "pipe", convert_rule(file, program, copy), program, error);
+    return task_compile(task, "pipe", file, program, error);
 }

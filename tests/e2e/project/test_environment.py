@@ -182,29 +182,6 @@ def test_programs_run_with_closed_streams():
             assert events[-1]["event"] == "stop", (line, process.returncode, events)
 
 
-def test_an_unexpanded_compose_variable_has_its_default():
-    with Group(LOG_LEVEL="${LOG_LEVEL:-debug}") as group:
-        node = group.start("node1")
-        group.send(command())
-        node.wait_for("receive")
-
-
-def test_compositions_use_no_syntax_that_podman_rejects():
-    for path in [*pathlib.Path(ROOT).glob("*/*.yml"), *pathlib.Path(ROOT).glob("common/*Dockerfile")]:
-        text = path.read_text()
-        assert ":-}" not in text and not re.search(r"(image:|^FROM) [\w-]+:", text, re.M), path
-        has_plain_command = re.search(r"\bCMD(?!-SHELL)", text)
-        assert not has_plain_command, f"{path}: podman-compose loses the quotes of a health check"
-
-
-def test_the_brokers_health_check_needs_only_one_level_of_extends():
-    """podman-compose follows no further level, and the nodes wait for that check."""
-    text = pathlib.Path(ROOT, "common/group.yml").read_text()
-    services = dict(re.findall(r"^  ([\w-]+):(.*\n(?:    .*\n)*)", text, re.M))
-    assert "&broker" in services["broker"] and "healthcheck:" in services["broker"]
-    assert "<<: *broker" in services["rabbitmq"]
-
-
 # A library that makes every file lock fail, as on some NFS mounts.
 NO_LOCKS = """
 #include <errno.h>
