@@ -3,6 +3,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/config.h"
+#include "common/net/bind_host.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -11,6 +12,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#define LOOPBACK       "lo"
 #define DATAGRAM_MAX   65536 /* no UDP datagram is longer */
 #define BATCH_SIZE     32    /* datagrams received in one system call */
 #define BATCHES_A_TURN 8     /* reading then yields to timers and the prompt */
@@ -27,6 +29,28 @@ static struct {
 
 /* ---- settings ---- */
 
+static int read_interface(const char **interface, struct error *error)
+{
+    static struct bind_host host;
+
+    *interface = config_text("MULTICAST_INTERFACE", NULL);
+    if (*interface != NULL) {
+        return 0;
+    }
+    if (bind_host_read(&host, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    if (bind_host_is_loopback(&host)) {
+        *interface = LOOPBACK;
+    } else if (strchr(host.text, ':') != NULL) {
+        return error_set(error, ERROR_CONFIG,
+                         "BIND_HOST is %s, but the group uses IPv4: set MULTICAST_INTERFACE", host.text);
+    } else if (strcmp(host.text, BIND_ALL) != 0) {
+        *interface = host.text;
+    }
+    return 0;
+}
+
 int multicast_options_read(struct multicast_options *options, struct error *error)
 {
     int64_t port;
@@ -42,8 +66,7 @@ int multicast_options_read(struct multicast_options *options, struct error *erro
     options->port = (uint16_t)port;
     options->ttl = (int)ttl;
     options->receive_buffer = (int)receive_buffer;
-    options->interface = config_text("MULTICAST_INTERFACE", NULL);
-    return 0;
+    return read_interface(&options->interface, error);
 }
 
 /* Selects the interface by address or by index. Without either, the kernel chooses by route. */
@@ -217,8 +240,7 @@ void multicast_tick(struct multicast *multicast, struct log *log)
     }
     if (multicast->awaits_own && ++multicast->silent_ticks == SILENT_TICKS) {
         log_say(log, LOG_WARNING, "disconnect",
-                "this node's own command did not come back: check the firewall, or set MULTICAST_INTERFACE "
-                "(lo stays on this machine)");
+                "this node's own command did not come back: check the firewall, or set MULTICAST_INTERFACE");
     }
 }
 
@@ -233,8 +255,8 @@ static int refuse_route(const struct multicast_options *options, struct error *e
 {
     return error_set_errno(
         error, ERROR_NETWORK, errno,
-        "cannot join the group %s or send to it (set MULTICAST_INTERFACE=lo to stay on this machine, "
-        "name another interface there, or add a route: ip route add 224.0.0.0/4 dev <interface>)",
+        "cannot join the group %s or send to it (unset BIND_HOST to stay on this machine, "
+        "set MULTICAST_INTERFACE, or add a route: ip route add 224.0.0.0/4 dev <interface>)",
         options->group);
 }
 
@@ -296,6 +318,9 @@ static int set_up_sender(struct multicast *multicast, const struct multicast_opt
     struct sockaddr_in own = {.sin_family = AF_INET};
     socklen_t length = sizeof own;
 
+    if (strcmp(multicast->interface, LOOPBACK) == 0) {
+        own.sin_addr.s_addr = htonl(INADDR_LOOPBACK); /* no other machine may send to this port */
+    }
     if (bind(sender, (const struct sockaddr *)&own, sizeof own) != 0 ||
         getsockname(sender, (struct sockaddr *)&own, &length) != 0) {
         return refuse_option("bind", error);

@@ -41,7 +41,8 @@ struct multicast {
     void (*on_datagram)(struct multicast *, struct text bytes, const struct sockaddr_in *from);
 };
 
-/* Reads the MULTICAST_* variables. */
+/* Reads the MULTICAST_* variables. Without MULTICAST_INTERFACE, BIND_HOST chooses the interface: lo by
+ * default, and the route for all addresses. */
 int multicast_options_read(struct multicast_options *options, struct error *error);
 
 /* Joins the group and starts calling on_datagram. `multicast` is zeroed, except for that callback. After

@@ -4,6 +4,7 @@
 #include "common/base/min_max.h"
 #include "common/base/words.h"
 #include "common/memory.h"
+#include "common/net/bind_host.h"
 #include "common/system/program.h"
 
 #include <netinet/tcp.h>
@@ -241,10 +242,10 @@ static void name_peer(struct tcp_connection *connection)
 }
 
 /* Returns 0 or a libuv error. A connection beyond the limit is accepted and closed. */
-static int accept_connection(struct tcp_hub *hub)
+static int accept_connection(struct tcp_hub *hub, uv_stream_t *listener)
 {
     struct tcp_connection *connection = new_connection(hub);
-    int status = uv_accept((uv_stream_t *)&hub->listener, (uv_stream_t *)&connection->handle);
+    int status = uv_accept(listener, (uv_stream_t *)&connection->handle);
 
     connection->accepted = true;
     if (status == 0) {
@@ -259,10 +260,10 @@ static int accept_connection(struct tcp_hub *hub)
 
 static void on_connection(uv_stream_t *listener, int status)
 {
-    struct tcp_hub *hub = container_of((uv_tcp_t *)listener, struct tcp_hub, listener);
+    struct tcp_hub *hub = listener->data;
 
     if (status == 0) {
-        status = accept_connection(hub);
+        status = accept_connection(hub, listener);
     }
     if (status != 0 && log_limit_admit(&hub->refused, uv_now(hub->loop))) {
         log_say(hub->log, LOG_WARNING, "discard",
@@ -453,32 +454,68 @@ static int bind_all(uv_tcp_t *listener, uint16_t port)
     return status;
 }
 
+static int start_listening(struct tcp_hub *hub, uv_tcp_t *listener)
+{
+    listener->data = hub;
+    return uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+}
+
+/* Some clients try only ::1 for localhost. A machine may lack that address, which is no error. But if another
+ * process has the wanted port there, those clients would reach that process. */
+static int listen_on_loopback6(struct tcp_hub *hub, bool is_any_port)
+{
+    const struct sockaddr_in6 address = {.sin6_family = AF_INET6,
+                                         .sin6_port = htons(hub->port),
+                                         .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+    int status = uv_tcp_bind(&hub->loopback6_listener, (const struct sockaddr *)&address, 0);
+
+    if (status == 0) {
+        status = start_listening(hub, &hub->loopback6_listener);
+    }
+    return status == UV_EADDRINUSE && !is_any_port ? status : 0;
+}
+
+static void close_listeners(struct tcp_hub *hub)
+{
+    uv_close((uv_handle_t *)&hub->listener, NULL);
+    uv_close((uv_handle_t *)&hub->loopback6_listener, NULL);
+}
+
 int tcp_hub_listen(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protocol *protocol, struct log *log,
                    const char *host, uint16_t port, struct error *error)
 {
     uv_tcp_t *listener = &hub->listener;
+    bool is_loopback = strcmp(host, BIND_LOOPBACK) == 0;
     union address address = {0};
     int length = sizeof address;
 
-    if (host != NULL && uv_ip4_addr(host, port, &address.ip4) != 0 &&
+    if (uv_ip4_addr(is_loopback ? "127.0.0.1" : host, port, &address.ip4) != 0 &&
         uv_ip6_addr(host, port, &address.ip6) != 0) {
         return error_set(error, ERROR_CONFIG,
                          "the host is \"%.60s\": it must be an IPv4 or IPv6 address of this machine", host);
     }
     program_raise_file_limit();
     uv_tcp_init(loop, listener);
-    int status = host != NULL ? uv_tcp_bind(listener, &address.any, 0) : bind_all(listener, port);
+    uv_tcp_init(loop, &hub->loopback6_listener);
+    int status =
+        strcmp(host, BIND_ALL) == 0 ? bind_all(listener, port) : uv_tcp_bind(listener, &address.any, 0);
     if (status == 0) {
-        status = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+        status = start_listening(hub, listener);
     }
     if (status == 0) {
         (void)uv_tcp_getsockname(listener, &address.any, &length);
         hub->port = ntohs(address.ip4.sin_port);
+        status = is_loopback ? listen_on_loopback6(hub, port == 0) : 0;
+    }
+    if (status == 0) {
         hub->log = log;
         tcp_hub_open(hub, loop, protocol);
         return 0;
     }
-    uv_close((uv_handle_t *)listener, NULL);
+    close_listeners(hub);
+    if (status == UV_EADDRNOTAVAIL) {
+        return error_set_because(error, ERROR_CONFIG, uv_strerror(status), "cannot listen on %.60s", host);
+    }
     if (status == UV_EADDRINUSE) {
         return error_set(error, ERROR_NETWORK,
                          "cannot listen on port %u: address already in use (find the other process with ss "
@@ -536,7 +573,7 @@ void tcp_hub_close(struct tcp_hub *hub, uint64_t grace_ms)
     log_suppressed(hub, true);
     bool is_server = hub->log != NULL;
     if (is_server) {
-        uv_close((uv_handle_t *)&hub->listener, NULL);
+        close_listeners(hub);
     }
     for (struct tcp_connection *connection = hub->connections; connection != NULL;
          connection = connection->next) {

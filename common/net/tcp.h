@@ -71,7 +71,8 @@ struct tcp_hub {
     char *input;
     struct buffer output;
     uv_tcp_t listener;
-    struct log *log; /* NULL for a client */
+    uv_tcp_t loopback6_listener; /* used only for BIND_LOOPBACK */
+    struct log *log;             /* NULL for a client */
     struct log_limit refused, broken;
     uint64_t checked_ms;      /* tcp_time_ms at the last check of the time-outs */
     uint64_t checked_loop_ms; /* uv_now at that check */
@@ -118,8 +119,8 @@ struct tcp_connection {
 /* Opens a client's hub. Like tcp_hub_listen, it makes the process ignore SIGPIPE. */
 void tcp_hub_open(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protocol *protocol);
 
-/* Opens a server's hub, and raises the limit of open files. It listens on `port` (0: any free one) of the
- * numeric address `host`, or of all IPv4 and IPv6 addresses if `host` is NULL. After ERROR_NETWORK (for
+/* Opens a server's hub, and raises the limit of open files. It listens on `port` (0: any free one) of `host`,
+ * which is a numeric address, BIND_LOOPBACK or BIND_ALL (bind_host.h). After ERROR_NETWORK (for
  * example a port in use) or ERROR_CONFIG (`host` is not an address), the hub need not be closed. */
 int tcp_hub_listen(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protocol *protocol, struct log *log,
                    const char *host, uint16_t port, struct error *error);

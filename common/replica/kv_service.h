@@ -14,6 +14,7 @@
 
 #include "common/json/json.h"
 #include "common/message.h"
+#include "common/net/bind_host.h"
 #include "common/net/grpc/grpc_server.h"
 
 /* ---- requests and replies as JSON ---- */
@@ -64,7 +65,8 @@ void kv_reply_write(struct buffer *out, struct text node, const struct kv_reply 
 
 struct kv_service {
     struct grpc_server server;
-    struct text node;             /* this node's name; not owned */
+    struct text node; /* this node's name; not owned */
+    struct bind_host host;
     char address[KV_ADDRESS_MAX]; /* "HOST:PORT", for people; empty before kv_service_open */
     struct json_object object;    /* scratch space */
     struct kv_request request;
@@ -77,13 +79,13 @@ struct kv_service {
     void (*on_request)(struct kv_service *, struct grpc_call *, struct message *message, bool wait);
 };
 
-/* Listens on RPC_HOST and RPC_PORT (default: `default_port`). The service is zeroed, except for on_request.
+/* Listens on BIND_HOST and RPC_PORT (default: `default_port`). The service is zeroed, except for on_request.
  * ERROR_NETWORK, ERROR_CONFIG. */
 int kv_service_open(struct kv_service *service, uv_loop_t *loop, struct log *log, struct text node,
                     uint16_t default_port, struct error *error);
 
-/* Puts this name or address of the machine into `address`, unless RPC_HOST names one. It begins as the host
- * name. */
+/* Puts this name or address of the machine into `address`, if the service listens on all addresses. It
+ * begins as the host name. */
 void kv_service_set_host(struct kv_service *service, const char *machine);
 
 void kv_call_reply(struct grpc_call *call, const struct kv_reply *reply);

@@ -2,6 +2,7 @@
 
 #include "common/base/container_of.h"
 #include "common/base/words.h"
+#include "common/net/bind_host.h"
 #include "common/system/clock.h"
 
 #include <stdio.h>
@@ -147,8 +148,16 @@ static void suggest_broker(struct links *links, const struct amqp_connection_sta
 {
     bool is_in_compose = links->log->options.group != NULL;
 
-    if (state->is_refused && !is_in_compose && !links->ready && !links->has_suggested_broker) {
-        links->has_suggested_broker = true;
+    if (!state->is_refused || is_in_compose || links->ready || links->has_suggested_broker) {
+        return;
+    }
+    links->has_suggested_broker = true;
+    if (bind_host_is_needed_at(state->broker)) {
+        log_say(
+            links->log, LOG_INFO, "connect",
+            "to start a broker for other machines, run `build/lab broker --host ADDRESS` there, and export "
+            "its AMQP_URL");
+    } else {
         log_say(links->log, LOG_INFO, "connect",
                 "to start a broker, run `build/lab broker`; if it prints a port other than 5672, export its "
                 "AMQP_URL");

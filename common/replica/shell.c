@@ -129,7 +129,7 @@ static void print_help(const struct shell *shell)
            _("\n"
              "Settings are environment variables [default]:\n"),
            _(shell->help->settings),
-           _("  RPC_HOST          the address for clients [all addresses]\n"
+           _("  BIND_HOST         0.0.0.0 accepts clients on other machines [localhost]\n"
              "  TARGET            the node that `client` calls, as HOST:PORT [none]\n"
              "  AMQP_URL          amqp:// or amqps://; several brokers, separated by commas,\n"
              "                    are tried in turn [amqp://guest:guest@127.0.0.1:5672]\n"

@@ -369,14 +369,14 @@ static int get_option(void *socket, int option)
     return value;
 }
 
-/* Simplified: all processes run on one machine, at fixed ports. */
+/* Simplified: all processes run on one machine, at fixed ports. A connection to 0.0.0.0 stays on it. */
 static void *open_socket(int type, int port, int bind_or_connect(void *socket, const char *address))
 {
-    static const char *const ignored[] = {"BROKER",       "PROXY",        "REFERENCE",    "SERVERS",
-                                          "BIND_HOST",    "CLIENTS_PORT", "SERVERS_PORT", "SERVER_PORT",
-                                          "COORDINATION", "QUORUM",       "ACCOUNTS",     NULL};
+    static const char *const ignored[] = {"BROKER",       "PROXY",        "REFERENCE",   "SERVERS",
+                                          "CLIENTS_PORT", "SERVERS_PORT", "SERVER_PORT", "COORDINATION",
+                                          "QUORUM",       "ACCOUNTS",     NULL};
     static void *context; /* it owns the thread in which ZeroMQ reads and writes */
-    char address[32];
+    char address[64];
 
     if (context == NULL) {
         setting_warn_of_ignored(ignored);
@@ -387,7 +387,7 @@ static void *open_socket(int type, int port, int bind_or_connect(void *socket, c
         set_option(socket, ZMQ_REQ_RELAXED, true);   /* it may ask again without an answer */
         set_option(socket, ZMQ_REQ_CORRELATE, true); /* it drops the answers to earlier tries */
     }
-    snprintf(address, sizeof address, "tcp://127.0.0.1:%d", port);
+    snprintf(address, sizeof address, "tcp://%s:%d", setting_bind_host(), port);
     if (bind_or_connect(socket, address) != 0) {
         die(address, errno == EADDRINUSE ? _("the port is in use. Is this role, or a full chat, running?")
                                          : zmq_strerror(errno));

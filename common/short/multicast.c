@@ -45,19 +45,20 @@ static void on_datagram(uv_udp_t *handle, ssize_t length, const uv_buf_t *buffer
 
 /* ---- joining ---- */
 
-/* MULTICAST_INTERFACE has the name or the address of a network interface; lo keeps all datagrams on this
- * machine. Returns its address. Without the setting, returns NULL, and the kernel chooses. */
+/* Returns the address of the network interface that MULTICAST_INTERFACE names, or else BIND_HOST. Without
+ * them, all datagrams stay on this machine. For 0.0.0.0 it returns NULL, and the kernel chooses. */
 static const char *choose_interface(void)
 {
     static char address[INET_ADDRSTRLEN];
-    const char *wanted = setting("MULTICAST_INTERFACE", NULL);
+    const char *variable = setting("MULTICAST_INTERFACE", NULL) != NULL ? "MULTICAST_INTERFACE" : "BIND_HOST";
+    const char *wanted = setting("MULTICAST_INTERFACE", setting_bind_host());
     uv_interface_address_t *interfaces;
     int count;
 
-    if (wanted == NULL) {
+    if (strcmp(wanted, "0.0.0.0") == 0) {
         return NULL;
     }
-    check_uv(uv_interface_addresses(&interfaces, &count), "MULTICAST_INTERFACE");
+    check_uv(uv_interface_addresses(&interfaces, &count), variable);
     for (int i = 0; i < count; i++) {
         bool is_ipv4 = interfaces[i].address.address4.sin_family == AF_INET;
 
@@ -67,7 +68,7 @@ static const char *choose_interface(void)
             return address;
         }
     }
-    die("MULTICAST_INTERFACE", _("no active interface has this name or IPv4 address"));
+    die(variable, _("no active interface has this name or IPv4 address"));
 }
 
 /* Linux would also pass on what other programs receive on other interfaces. Those senders never hear us. */
@@ -87,7 +88,7 @@ void multicast_open(int port, datagram_handler *handler)
     const char *address = setting("MULTICAST_GROUP", "239.0.0.1");
     const char *interface = choose_interface();
     int ttl = setting_number("MULTICAST_TTL", 1, 255); /* 0: only this machine */
-    const char *what = _("cannot join MULTICAST_GROUP (without a network, set MULTICAST_INTERFACE=lo)");
+    const char *what = _("cannot join MULTICAST_GROUP (without a network, unset BIND_HOST)");
 
     on_bytes = handler;
     check_uv(uv_ip4_addr(address, setting_number("MULTICAST_PORT", port, 65535), &group), "MULTICAST_GROUP");

@@ -4,6 +4,7 @@
 #include "common/base/words.h"
 #include "common/config.h"
 #include "common/memory.h"
+#include "common/net/bind_host.h"
 #include "common/system/clock.h"
 #include "lab/run/ports.h"
 
@@ -315,8 +316,15 @@ int live_server_open(struct live_server *server, struct error *error)
         arguments->public_url != NULL ? arguments->public_url : config_text("LAB_PUBLIC_URL", NULL);
     const char *host = arguments->host != NULL ? arguments->host : config_text("LAB_LIVE_HOST", NULL);
     unsigned char secret[sizeof server->key / 2];
+    struct bind_host setting;
 
-    if (host == NULL || strcmp(host, "localhost") == 0) {
+    if (host == NULL) {
+        if (bind_host_read(&setting, error) != 0) {
+            return error->code;
+        }
+        host = setting.text;
+    }
+    if (strcmp(host, BIND_LOOPBACK) == 0) {
         host = "127.0.0.1";
     }
     if (public_url != NULL && read_public_url(server, public_url, error) != 0) {

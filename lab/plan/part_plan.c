@@ -7,19 +7,18 @@
 #include <unistd.h>
 
 const struct member_settings member_settings[MEMBER_KINDS] = {
-    [MEMBER_NODE] = {"node", "RPC_HOST", "RPC_PORT"},
+    [MEMBER_NODE] = {"node", "RPC_PORT"},
     [MEMBER_SEQUENCER] = {"sequencer", .is_one = true},
-    [MEMBER_PROPOSER] = {"proposer", "HOST", "PORT", "PROPOSERS", .numbered_id = true},
-    [MEMBER_ACCEPTOR] = {"acceptor", "HOST", "PORT", "ACCEPTORS", .numbered_id = true},
-    [MEMBER_LEARNER] = {"learner", "HOST", "PORT", "LEARNERS", .numbered_id = true},
-    [MEMBER_STORE] = {"store", "HOST", "PORT", "STORES", .numbered_id = true},
-    [MEMBER_BROKER] = {"broker", "BIND_HOST", "CLIENTS_PORT", "BROKER", .is_one = true,
-                       .inner_port = "SERVERS_PORT", .only_forwards = true},
-    [MEMBER_PROXY] = {"proxy", "BIND_HOST", "CLIENTS_PORT", "PROXY", .is_one = true,
-                      .inner_port = "SERVERS_PORT", .only_forwards = true},
-    [MEMBER_REFERENCE] = {"reference", "BIND_HOST", "REFERENCE_PORT", "REFERENCE", .is_one = true},
-    [MEMBER_SERVER] = {"server", "BIND_HOST", "SERVER_PORT", "SERVERS", .named = true,
-                       .clock_drift = "CLOCK_DRIFT_MS"},
+    [MEMBER_PROPOSER] = {"proposer", "PORT", "PROPOSERS", .numbered_id = true},
+    [MEMBER_ACCEPTOR] = {"acceptor", "PORT", "ACCEPTORS", .numbered_id = true},
+    [MEMBER_LEARNER] = {"learner", "PORT", "LEARNERS", .numbered_id = true},
+    [MEMBER_STORE] = {"store", "PORT", "STORES", .numbered_id = true},
+    [MEMBER_BROKER] = {"broker", "CLIENTS_PORT", "BROKER", .is_one = true, .inner_port = "SERVERS_PORT",
+                       .only_forwards = true},
+    [MEMBER_PROXY] = {"proxy", "CLIENTS_PORT", "PROXY", .is_one = true, .inner_port = "SERVERS_PORT",
+                      .only_forwards = true},
+    [MEMBER_REFERENCE] = {"reference", "REFERENCE_PORT", "REFERENCE", .is_one = true},
+    [MEMBER_SERVER] = {"server", "SERVER_PORT", "SERVERS", .named = true, .clock_drift = "CLOCK_DRIFT_MS"},
     [MEMBER_CLIENT] = {"client"},
 };
 

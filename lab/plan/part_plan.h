@@ -105,7 +105,7 @@ struct part_member {
 /* The names and environment variables of the members of one kind. A variable that the kind lacks is NULL. */
 struct member_settings {
     const char *role;
-    const char *host, *port; /* the variables for the address at which it serves clients */
+    const char *port;        /* the variable for the port at which it serves clients */
     const char *addresses;   /* the variable that lists all members of this kind */
     const char *inner_port;  /* the variable for a separate port that other members call */
     const char *clock_drift; /* the variable for the offset of its clock */

@@ -2,6 +2,7 @@
 
 #include "common/base/container_of.h"
 #include "common/base/words.h"
+#include "common/net/bind_host.h"
 #include "common/system/clock.h"
 #include "parte5-chat/wire/chat_message_change.h"
 #include "parte5-chat/wire/foreign_refusal.h"
@@ -148,6 +149,8 @@ void session_suggest_port(struct chat_session *session, const char *variable, co
     if (given.port != right.port && index < COUNT_OF(owners)) {
         session->on_notice(session, STRING_OF(_("by default, %u is %s, and %s needs %u"), given.port,
                                               _(owners[index]), variable, right.port));
+    } else if (bind_host_is_needed_at(given.authority)) {
+        session->on_notice(session, _("it accepts other machines only if it runs with BIND_HOST=0.0.0.0"));
     }
 }
 

@@ -55,7 +55,7 @@ void session_log_complete(struct chat_session *session, enum write_outcome outco
 bool session_leave_servers_port(struct chat_session *session, const struct text *frames);
 
 /* For a peer that does not answer. If the setting has another of the chat's default ports than `usual` has,
- * passes a sentence about that to on_notice. */
+ * or names another machine, passes a sentence about that to on_notice. */
 void session_suggest_port(struct chat_session *session, const char *variable, const char *usual);
 
 void session_tick(struct chat_session *session, uint64_t now_ms);

@@ -2,6 +2,8 @@
 #include "parte5-chat/server/server.h"
 
 #include "common/base/words.h"
+#include "common/config.h"
+#include "common/net/bind_host.h"
 
 #include <inttypes.h>
 
@@ -69,13 +71,18 @@ void server_watch_relays(struct server *server, uint64_t passed_ms)
         }
         server->watches.awaits_broker = false;
     } else if (server->broker_link.is_wanted) {
-        peer_watch_miss(&server->watches.broker, log, passed_ms, PROCESS_CONNECT_MS, N_("the broker"),
+        bool is_remote = bind_host_is_needed_at(config_text("BROKER", SERVER_BROKER));
+        peer_watch_miss(&server->watches.broker, log, passed_ms, PROCESS_CONNECT_MS,
+                        is_remote ? N_("the broker, which must run with BIND_HOST=0.0.0.0")
+                                  : N_("the broker"),
                         N_("the broker is gone: no client reaches this server"));
     }
     if (zmq_socket_connections(&server->publisher).is_up) {
         peer_watch_hear(&server->watches.proxy, log, N_("the proxy"));
     } else {
-        peer_watch_miss(&server->watches.proxy, log, passed_ms, PROCESS_CONNECT_MS, N_("the proxy"),
+        bool is_remote = bind_host_is_needed_at(config_text("PROXY", SERVER_PROXY));
+        peer_watch_miss(&server->watches.proxy, log, passed_ms, PROCESS_CONNECT_MS,
+                        is_remote ? N_("the proxy, which must run with BIND_HOST=0.0.0.0") : N_("the proxy"),
                         N_("the proxy is gone: posts are stored, but not published"));
     }
 }

@@ -3,6 +3,8 @@
 #include "parte5-chat/server/server_replicated.h"
 
 #include "common/base/words.h"
+#include "common/config.h"
+#include "common/net/bind_host.h"
 
 #include <stdio.h>
 
@@ -49,7 +51,10 @@ void server_watch_members(struct server *server, uint64_t passed_ms)
     if (server_is_mute(server)) {
         return;
     }
-    peer_watch_miss(&state->reference_watch, log, passed_ms, state->timeout_ms, N_("the reference server"),
+    bool is_remote = bind_host_is_needed_at(config_text("REFERENCE", ""));
+    peer_watch_miss(&state->reference_watch, log, passed_ms, state->timeout_ms,
+                    is_remote ? N_("the reference server, which must run with BIND_HOST=0.0.0.0")
+                              : N_("the reference server"),
                     N_("the reference server is silent: the servers elect a primary among themselves"));
     if (server->replication.role == ROLE_BACKUP) {
         peer_watch_miss(&server->watches.leader, log, passed_ms, state->timeout_ms * 3 / 4, N_("a primary"),

@@ -10,6 +10,7 @@
 
 #include "common/base/container_of.h"
 #include "common/base/words.h"
+#include "common/net/bind_host.h"
 
 static const char pass_frame[] = "pass";
 
@@ -472,10 +473,12 @@ void server_listen(struct server *server)
     const struct zmq_options options = {.type = ZMQ_ROUTER,
                                         .frame_max = CHAT_PEER_MESSAGE_MAX,
                                         .outage_ms = SERVER_OUTAGE_MS};
+    const struct target *own = &server->members.items[server->self].address;
+    struct error error;
 
+    process_require(&server->process, bind_host_check_own(own, "SERVERS", &error), &error);
     state->listener.on_message = state->listener.on_malformed = on_message;
-    process_listen(&server->process, &state->listener, options, "SERVER_PORT",
-                   server->members.items[server->self].address.port);
+    process_listen(&server->process, &state->listener, options, "SERVER_PORT", own->port);
 }
 
 void server_connect_peers(struct server *server)

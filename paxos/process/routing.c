@@ -1,6 +1,7 @@
 #include "paxos/process/routing.h"
 
 #include "common/base/typed.h"
+#include "common/net/http/http_header.h"
 #include "common/system/clock.h"
 #include "paxos/process/process.h"
 
@@ -372,6 +373,38 @@ static void check_own_id(struct paxos_process *process, const struct http_reques
     }
 }
 
+static bool is_listed_name(struct text name)
+{
+    struct target listed;
+
+    for (enum peer_role role = 0; role < ROLES; role++) {
+        for (uint32_t number = 1; peers_read_address(role, number, &listed); number++) {
+            if (text_is_caseless(name, listed.host)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A web site can make its own name resolve to this machine (DNS rebinding). The browser then takes this
+ * member for a part of that site, and only the header Host shows the difference. */
+static bool is_for_foreign_name(const struct http_request *asked)
+{
+    if (!http_is_from_browser(asked->headers)) {
+        return false;
+    }
+    struct text rest = asked->host;
+    bool is_ipv6 = text_skip(&rest, "[");
+    struct text name = text_take(&rest, is_ipv6 ? ']' : ':');
+    char host[TARGET_HOST_MAX];
+    struct in6_addr address;
+
+    text_copy(host, sizeof host, name);
+    bool is_address = uv_inet_pton(is_ipv6 ? AF_INET6 : AF_INET, host, &address) == 0;
+    return !is_address && !text_is_caseless(name, "localhost") && !is_listed_name(name);
+}
+
 void process_serve(struct paxos_process *process, struct http_exchange *exchange,
                    const struct http_request *asked)
 {
@@ -392,6 +425,9 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
     }
     if (asked->is_other_site) {
         http_fail(exchange, HTTP_FORBIDDEN, "requests from a page of another site are not allowed");
+    } else if (is_for_foreign_name(asked)) {
+        http_fail(exchange, HTTP_FORBIDDEN,
+                  "a browser must use an IP address, localhost, or a name from the lists of members");
     } else if (cluster_id_differs(&process->cluster, asked->headers)) {
         http_fail(exchange, HTTP_PRECONDITION_FAILED, "this member belongs to another cluster");
     } else if (cluster_id_may_differ(process, asked->headers)) {

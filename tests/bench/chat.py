@@ -70,7 +70,6 @@ class ChatProcess(Process):
         self.log = os.path.join(lab.folder, f"{group}{name}.jsonl")
         environment = environment_without("NET_", "LOG_", "NODE_ID") | {
             "NODE_ID": name,
-            "BIND_HOST": "127.0.0.1",
             "LOG_FILE": self.log,
             "DATA_DIR": os.path.join(lab.folder, f"{group}data-{name}"),
         }

@@ -99,7 +99,6 @@ class PaxosMember(Process):
         )
         settings = {
             "NODE_ID": str(number),
-            "HOST": "127.0.0.1",
             "PORT": str(port),
             "DATA_DIR": self.data,
             "LOG_LEVEL": "warning",

@@ -104,7 +104,7 @@ class Group:
 
     def start(self, *words, **settings):
         path = f"{self.lab.folder}/{len(self.lab.processes)}"
-        settings |= {"LOG_FILE": f"{path}.jsonl", "DATA_DIR": path, "HOST": LOOPBACK, "RPC_HOST": LOOPBACK}
+        settings |= {"LOG_FILE": f"{path}.jsonl", "DATA_DIR": path}
         inherited = environment_without("NET_", "LAG_", "AMQP_", "LOG_", "MULTICAST_", "NODE_ID")
         own = {name: str(value) for name, value in settings.items()}
         return Process(self.lab, [program(self.part), *words], inherited | own)
@@ -114,7 +114,7 @@ class Group:
         near, far = self.lab.reserve_port(), self.lab.reserve_port()
         self.links.relay_multicast(near, far)
         nodes = [
-            self.start(NODE_ID=f"node{number}", MULTICAST_INTERFACE="lo", MULTICAST_PORT=port)
+            self.start(NODE_ID=f"node{number}", MULTICAST_PORT=port)
             for number, port in enumerate([near] + [far] * (NODES - 1), 1)
         ]
         self.await_events("ready", NODES)

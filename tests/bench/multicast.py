@@ -159,7 +159,6 @@ class Node(Receiver):
             "NODE_ID": f"node{number}",
             "MULTICAST_GROUP": lab.group,
             "MULTICAST_PORT": str(lab.port),
-            "MULTICAST_INTERFACE": "lo",
             "MULTICAST_TTL": "0",
             "MULTICAST_RECEIVE_BUFFER": str(RECEIVE_BUFFER),
             "LOG_LEVEL": level,

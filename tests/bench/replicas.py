@@ -53,7 +53,6 @@ class Member(Process):
             "NODE_ID": name,
             "AMQP_URL": broker.url,
             "QUEUE_SUFFIX": suffix,
-            "RPC_HOST": "127.0.0.1",
             "RPC_PORT": str(self.port),
             "LOG_LEVEL": level,
             "LOG_FILE": self.log,

@@ -32,7 +32,6 @@ class Server(Process):
         self.port = lab.reserve_port()
         settings = {
             "NODE_ID": "node1",
-            "RPC_HOST": "127.0.0.1",
             "RPC_PORT": str(self.port),
             "LOG_LEVEL": "warning",
         }

@@ -1,6 +1,6 @@
 /* A key-value service of one node, in memory and without a broker, for the tests and the benchmark of gRPC.
  *
- *     kv_single [node]                      serves; reads RPC_PORT, RPC_HOST, NODE_ID and LOG_* like a node
+ *     kv_single [node]                      serves; reads RPC_PORT, BIND_HOST, NODE_ID and LOG_* like a node
  *     kv_single client --target HOST:PORT   the prompt of parts 2 to 4
  *
  * REPLY_DELAY_MS delays every answer, as a broker would. REPLY_FAIL is the number of a gRPC status with which

@@ -1,6 +1,7 @@
 #include "common/net/grpc/grpc_client.h"
 
 #include "common/base/container_of.h"
+#include "common/net/bind_host.h"
 #include "common/net/grpc/http2.h"
 
 #include <netdb.h>
@@ -260,6 +261,7 @@ static void on_reset(struct grpc_request *request, uint32_t code)
 static void record_failure(struct grpc_client *client, const char *why)
 {
     error_set_because(&client->last_failure, ERROR_NETWORK, why, "%s", client->target.authority);
+    bind_host_explain_refusal(&client->last_failure, &client->target, why);
 }
 
 static void stop_attempts(struct grpc_client *client)

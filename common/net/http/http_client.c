@@ -2,6 +2,7 @@
 
 #include "common/base/container_of.h"
 #include "common/base/words.h"
+#include "common/net/bind_host.h"
 #include "common/net/http/http_header.h"
 
 #include <netdb.h>
@@ -213,6 +214,7 @@ static void fail_waiting(struct http_client *client, const char *why)
     uv_freeaddrinfo(client->addresses);
     client->addresses = client->address = NULL;
     error_set_because(&error, ERROR_NETWORK, why, "%s cannot be reached", client->target.authority);
+    bind_host_explain_refusal(&error, &client->target, why);
     for (; count > 0 && (call = client->waiting) != NULL && !client->closing; count--) {
         fail(call, http_call_seen(call) ? HTTP_LOST : HTTP_UNREACHABLE, &error);
     }

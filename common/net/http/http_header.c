@@ -49,3 +49,10 @@ bool http_is_cross_site(struct text headers, struct text method)
     bool has_scheme = text_skip(&origin, "http://") || text_skip(&origin, "https://");
     return !has_scheme || origin.length == 0 || !text_equal(origin, http_header_get(headers, "host"));
 }
+
+bool http_is_from_browser(struct text headers)
+{
+    struct text agent = http_header_get(headers, "user-agent");
+
+    return text_skip(&agent, "Mozilla/") || http_header_get(headers, "origin").bytes != NULL;
+}

@@ -20,4 +20,8 @@ struct text http_header_get(struct text headers, const char *name);
  * localhost and over TLS) or Origin (RFC 6454). Other clients send neither header and are trusted. */
 bool http_is_cross_site(struct text headers, struct text method);
 
+/* True if a browser has sent the request: every browser's User-Agent begins with "Mozilla/", and a page that
+ * writes also sends Origin. */
+bool http_is_from_browser(struct text headers);
+
 #endif

@@ -159,7 +159,7 @@ def cut_off(chat, number, nowhere):
     """Restarts a server so that it has no connection with its peers. It still reaches all other roles."""
     port = nowhere.getsockname()[1]
     servers = ",".join(f"server{n}=127.0.0.{n + 1}:{port}" for n in chat.servers)
-    restart(chat, number, SERVERS=servers, **CLOSED_PORT)
+    restart(chat, number, SERVERS=servers, BIND_HOST=f"127.0.0.{number + 1}", **CLOSED_PORT)
     wait_for_words(chat.servers[number], "unreachable", "is cut off from live servers")
     wait_for_words(chat.servers[number], "unreachable", f"open TCP port {port}")
 

@@ -167,7 +167,7 @@ def long_after_a_long_absence_the_client_shows_the_latest_posts_and_counts_the_o
 def long_a_client_that_was_offline_catches_up_over_a_slow_link():
     with classroom() as (desk, laptop):
         for role in ("broker", "proxy", "reference", "server"):
-            member = desk.start(f"build/parte5 {role}", SERVERS="server1=127.0.0.1:5560")
+            member = desk.start(f"BIND_HOST=0.0.0.0 build/parte5 {role}", SERVERS="server1=127.0.0.1:5560")
         wait_until(lambda: read_log(member.log, "elect"), "a primary")
         client = laptop.start(
             "build/parte5 client", BROKER=f"{desk.address}:5555", PROXY=f"{desk.address}:5558"

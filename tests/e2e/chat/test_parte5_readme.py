@@ -73,9 +73,7 @@ class Terminals:
             os.symlink(program(name), os.path.join(self.folder, "build", name))
         self.held = {port: hold_port() for port in range(5555, 5563)}
         self.ports = {port: holder.getsockname()[1] for port, holder in self.held.items()}
-        self.exported = environment_without("NET_", "LOG_", "NODE_ID", "DATA_DIR") | {
-            "BIND_HOST": "127.0.0.1"
-        }
+        self.exported = environment_without("NET_", "LOG_", "NODE_ID", "DATA_DIR")
         self.processes = []
 
     def __enter__(self):

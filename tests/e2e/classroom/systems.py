@@ -83,7 +83,7 @@ class PaxosOnThree(Paxos):
     def __init__(self):
         ports = {"acceptor": 8100, "learner": 8200, "proposer": 8000}
         line = "NODE_ID={0} PORT={1} DATA_DIR=build/data/{2}-{0} build/paxos {2}"
-        self.exports = {
+        self.exports = {"BIND_HOST": "0.0.0.0"} | {
             f"{role.upper()}S": ",".join(f"192.168.0.{9 + n}:{port + n}" for n in (1, 2, 3))
             for role, port in ports.items()
         }
@@ -92,12 +92,17 @@ class PaxosOnThree(Paxos):
 
 
 class Chat(System):
+    """One server on each machine. The page's server3 is left out, so no majority would survive a stop."""
+
     name = "chat"
     greeting = ("login ana", "create sala")
     posts = "data/server{}/publications.json"
 
     def __init__(self):
         self.read_page("The chat")
+        self.members[0].remove("NODE_ID=server3 build/parte5 server")
+        self.exports["SERVERS"] = self.exports["SERVERS"].split(",server3=")[0]
+        self.exports["QUORUM"] = "none"
         self.clients[0] = "build/parte5 client"
 
     def write_line(self, word):
@@ -137,7 +142,7 @@ class ChatWithLease(Chat):
 
     def __init__(self):
         super().__init__()
-        self.exports = {"COORDINATION": "lease", "VOLUME_ID_DIR": "volume-id"}
+        self.exports = {"BIND_HOST": "0.0.0.0", "COORDINATION": "lease", "VOLUME_ID_DIR": "volume-id"}
         self.members[0].remove("build/parte5 reference")
 
 

@@ -262,7 +262,7 @@ def test_the_demo_says_that_the_broker_is_gone():
     with Folder() as folder, socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         url = f"amqp://127.0.0.1:{closed.getsockname()[1]}"
-        settings = {"NODE_ID": "node1", "RPC_HOST": "127.0.0.1", "RPC_PORT": "0", "AMQP_URL": url}
+        settings = {"NODE_ID": "node1", "RPC_PORT": "0", "AMQP_URL": url}
         environment = os.environ | folder.settings | settings
         with subprocess.Popen([program("parte2")], env=environment, stderr=subprocess.DEVNULL) as node:
             try:

@@ -512,8 +512,8 @@ def test_a_busy_port_or_a_wrong_host_is_named():
         for settings, words in [
             ({"RPC_PORT": str(server.port)}, [str(server.port), "in use", "another port"]),
             ({"RPC_PORT": "x"}, ["RPC_PORT", "65535"]),
-            ({"RPC_HOST": NOWHERE}, ["RPC_HOST", NOWHERE]),
-            ({"RPC_PORT": "0", "RPC_HOST": "192.0.2.1"}, ["not available"]),
+            ({"BIND_HOST": NOWHERE}, ["BIND_HOST", NOWHERE]),
+            ({"RPC_PORT": "0", "BIND_HOST": "192.0.2.1"}, ["BIND_HOST", "not available"]),
         ]:
             done = subprocess.run(
                 [program("tests/tools/kv_single")],

@@ -96,7 +96,6 @@ class Group(Machine):
         self.enter = []
         self.settings = {"RPC_PORT": "0", "DATA_DIR": str(self.folder / "data")}
         if part in ("parte1", "parte5", "paxos"):
-            self.settings["MULTICAST_INTERFACE"] = "lo"
             self.enter = ["nsenter", "-n", "-t", str(self.pid)]
         else:
             host = uuid.uuid4().hex

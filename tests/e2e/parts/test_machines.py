@@ -122,7 +122,7 @@ def test_the_chat_runs_on_two_machines_and_outlasts_a_new_address():
 def test_a_chat_client_misses_no_post_while_its_link_is_briefly_down():
     with classroom() as (desk, mobile):
         for role in ("broker", "proxy", "reference", "server"):
-            member = desk.start(f"build/parte5 {role}", SERVERS="server1=127.0.0.1:5560")
+            member = desk.start(f"BIND_HOST=0.0.0.0 build/parte5 {role}", SERVERS="server1=127.0.0.1:5560")
         wait_for(member, "elect")
         client = mobile.start("build/parte5 client", BROKER="192.168.0.10:5555", PROXY="192.168.0.10:5558")
         collect_output(client)
@@ -171,7 +171,7 @@ def plug_in(machine, name, address, metric):
 def test_a_node_follows_the_route_to_another_interface_and_leaves_the_old_one():
     with Machine() as machine:
         plug_in(machine, "wifi", "192.0.2.10", 600)
-        node = machine.start("build/parte1")
+        node = machine.start("BIND_HOST=0.0.0.0 build/parte1")
         assert wait_for(node, "ready")["interface"] == "wifi"
         plug_in(machine, "cable", "198.51.100.10", 100)
         assert "the route has changed: joined the group on cable" in wait_for(node, "connect")["message"]
@@ -195,7 +195,10 @@ def test_a_node_outlasts_more_removed_interfaces_than_a_socket_may_have_membersh
         limit = f"nsenter -n -t {machine.pid} tee /proc/sys/net/ipv4/igmp_max_memberships"
         subprocess.run(limit.split(), input=b"2", capture_output=True, check=True)
         plug_in(machine, "usb0", "192.0.2.10", 100)
-        nodes = [machine.start(f"{named} build/parte1") for named in ("", "MULTICAST_INTERFACE=usb0")]
+        nodes = [
+            machine.start(f"{named} build/parte1")
+            for named in ("BIND_HOST=0.0.0.0", "MULTICAST_INTERFACE=usb0")
+        ]
         for node in nodes:
             wait_for(node, "ready")
 
@@ -216,14 +219,14 @@ def test_a_node_warns_of_a_route_into_a_tunnel():
         if machine.start("ip tuntap add tun0 mode tun").wait(LIMIT) != 0:
             raise Skip("this machine cannot create a tunnel")
         machine.ip("link set tun0 up", "address add 10.8.0.2/24 dev tun0", "route add default dev tun0")
-        node = machine.start("build/parte1")
+        node = machine.start("BIND_HOST=0.0.0.0 build/parte1")
         assert wait_for(node, "ready")["interface"] == "tun0"
         wait_for_message(node, "tun0 is a tunnel")
 
 
 def test_a_node_warns_if_its_own_command_does_not_come_back():
     with Machine() as machine:
-        node = machine.start("MULTICAST_INTERFACE=lo build/parte1")
+        node = machine.start("build/parte1")
         wait_for(node, "ready")
         # Below the least size of an IPv4 packet, the kernel forgets an interface's memberships.
         machine.ip("link set lo mtu 60", "link set lo mtu 1500", "address replace 127.0.0.1/8 dev lo")

@@ -363,13 +363,13 @@ def test_a_node_without_a_multicast_route_suggests_a_remedy():
     command_line = ["unshare", "--net", program("parte1")]
     if not succeeds("unshare", "--net", "true"):
         raise Skip("a private network namespace needs root")
-    environment = environment_without("MULTICAST_")
+    environment = environment_without("MULTICAST_") | {"BIND_HOST": "0.0.0.0"}
     done = subprocess.run(
         command_line, stdin=subprocess.DEVNULL, capture_output=True, timeout=LIMIT, env=environment
     )
     message = done.stderr.decode()
     assert done.returncode == 1
-    assert "cannot join the group 239.0.0.1" in message and "MULTICAST_INTERFACE=lo" in message, message
+    assert "cannot join the group 239.0.0.1" in message and "unset BIND_HOST" in message, message
     assert "ip route add" in message
 
 

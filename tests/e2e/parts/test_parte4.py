@@ -118,7 +118,7 @@ def test_a_follower_sends_no_client_to_a_silent_leader():
 def long_a_follower_names_an_address_that_another_machine_can_reach():
     with classroom() as (first, second):
         url = first.start(f"build/lab broker --host {first.address}").stdout.readline().strip()
-        first.start(f"{url} build/parte4 leader")
+        first.start(f"{url} BIND_HOST=0.0.0.0 build/parte4 leader")
         second.start(f"{url} build/parte4 follower")
 
         def write_at(target):

@@ -309,7 +309,7 @@ def long_the_short_chats_client():
 def long_the_client_of_paxos_as_a_service():
     """Only its log shows that it is ready, so the log joins its standard output."""
     with reserved_port() as port:
-        settings = {"NODE_ID": "1", "PROPOSERS": f"127.0.0.1:{port}", "HOST": "127.0.0.1"}
+        settings = {"NODE_ID": "1", "PROPOSERS": f"127.0.0.1:{port}"}
         command = ["sh", "-c", 'PORT=0 PAGE_PORT=0 exec "$0" client 2>&1', program("paxos")]
         habits = [habit for habit in HABITS if habit is not head]  # its message would go into the closed pipe
         try_habits(Program(command, settings, b"the page is on port", *STORE_HELP), habits)

@@ -143,7 +143,7 @@ def paxos_members(group):
         group.settings[f"{role.upper()}S"] = ",".join(f"127.0.0.1:{port}" for port in ports)
         for number, port in enumerate(ports, 1):
             members[f"{role}-{number}"] = ("paxos", role, {"NODE_ID": str(number), "PORT": port})
-    group.settings |= {"HOST": "127.0.0.1", "USE_CLUSTER_STORE": "true"}
+    group.settings |= {"USE_CLUSTER_STORE": "true"}
     return members
 
 
@@ -153,7 +153,7 @@ def chat_members(group, coordination):
         port = group.port()
         group.settings[role.upper()] = f"127.0.0.1:{port}"
         members[role] = ("parte5", role, {"CLIENTS_PORT": "0", "SERVERS_PORT": port})
-    group.settings |= {"BIND_HOST": "127.0.0.1", "COORDINATION": coordination}
+    group.settings |= {"COORDINATION": coordination}
     if coordination == "bully":
         port = group.port()
         members["reference"] = ("parte5", "reference", {"REFERENCE_PORT": port})

@@ -16,7 +16,6 @@ def test_a_server_names_its_client_when_a_line_is_typed():
     with scratch_folder() as folder, hold_port() as held:
         nowhere = f"127.0.0.1:{held.getsockname()[1]}"
         settings = {"NODE_ID": "1", "DATA_DIR": folder, "AMQP_URL": f"amqp://{nowhere}", "PROPOSERS": nowhere}
-        settings |= dict.fromkeys(("RPC_HOST", "HOST", "BIND_HOST"), "127.0.0.1")
         settings |= dict.fromkeys(("RPC_PORT", "PORT", "CLIENTS_PORT", "SERVERS_PORT"), "0")
         for part, role, client in (
             ("parte2", "node", r"client --target 127\.0\.0\.1:[1-9]\d*"),

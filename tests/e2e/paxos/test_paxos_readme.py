@@ -56,7 +56,6 @@ class Cluster:
         for number in range(1, count + 1):
             own = {
                 "NODE_ID": str(number),
-                "HOST": "127.0.0.1",
                 "PORT": str(self.ports[base + number]),
                 "DATA_DIR": os.path.join(self.folder, f"{role}-{number}"),
             }

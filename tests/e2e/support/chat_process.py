@@ -24,7 +24,6 @@ class Process:
         defaults = {
             "LOG_FILE": self.log,
             "DATA_DIR": os.path.join(self.folder, f"data-{name}"),
-            "BIND_HOST": "127.0.0.1",
             "LOG_FORMAT": "json",
             "CLIENTS_PORT": "0",
             "SERVERS_PORT": "0",

@@ -11,6 +11,8 @@ from pathlib import Path
 
 from ordem import ROOT, Skip, environment_without, program, scratch_folder, succeeds, wait_until
 
+PARTS = ("parte1", "parte2", "parte3", "parte4", "parte5", "paxos")
+
 
 class Machine(contextlib.ExitStack):
     """A network namespace with a working directory that contains build/. Leaving it stops its processes."""
@@ -23,7 +25,7 @@ class Machine(contextlib.ExitStack):
 
         self.folder = Path(self.enter_context(scratch_folder()))
         (self.folder / "build").mkdir()
-        for name in ("lab", "parte1", "parte2", "parte3", "parte4", "parte5", "paxos"):
+        for name in ("lab", *PARTS, *(f"{part}-short" for part in PARTS)):
             (self.folder / "build" / name).symlink_to(program(name))
 
         holder = self.enter_context(
@@ -48,7 +50,7 @@ class Machine(contextlib.ExitStack):
     def start(self, line, terminal=None, **settings):
         """Starts a command line. The process's .log is the path of its log."""
         log = str(self.folder / f"{uuid.uuid4()}.jsonl")
-        clean = environment_without("AMQP_", "MULTICAST_", "NODE_ID", "ROLE", "RPC_")
+        clean = environment_without("AMQP_", "BIND_HOST", "MULTICAST_", "NODE_ID", "ROLE", "RPC_")
         process = self.enter_context(
             subprocess.Popen(
                 f"nsenter -n -t {self.pid} env {line}".split(),

@@ -39,7 +39,6 @@ class Group:
         group = {
             "MULTICAST_GROUP": self.address,
             "MULTICAST_PORT": str(self.port),
-            "MULTICAST_INTERFACE": "lo",
         }
         return clean | group | self.settings | settings
 

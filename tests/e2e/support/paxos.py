@@ -182,7 +182,7 @@ class Cluster:
             for role, members in self.members.items()
             if members
         }
-        return clean | {"HOST": "127.0.0.1", "PAGE_PORT": "0"} | lists
+        return clean | {"PAGE_PORT": "0"} | lists
 
     def start(self, *members):
         """Starts these members (default: all that are down), and waits until they answer."""
