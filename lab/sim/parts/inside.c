@@ -32,7 +32,7 @@ __attribute__((constructor)) void inside_register(void)
 
 #if PART_HAS(LEADER)
 #include "common/actions.h"
-#include "update_log.h"
+#include "recovery/update_log.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 

@@ -235,7 +235,7 @@ def core_story():
     """A student does a task in a copy of short.c, and compares two parts."""
     with fresh_clone(other_user()) as folder:
         part = Composition(folder / "parte3-sequencer", [])
-        shutil.copy(part.folder / "short.c", part.folder / "mine.c")
+        shutil.copy(part.folder / "short/short.c", part.folder / "mine.c")
 
         def core(line, *options):
             return part.compose("run", "--rm", "-T", *options, "core", *shlex.split(line))

@@ -5,7 +5,7 @@ from pathlib import Path
 from ordem import ROOT, lab
 from rabbitmq import shared_broker
 
-SOURCES = {path.parent.name.split("-")[0]: path for path in Path(ROOT).glob("pa*/short.c")}
+SOURCES = {path.parents[1].name.split("-")[0]: path for path in Path(ROOT).glob("pa*/short/short.c")}
 
 
 def edited_copy(folder, part, *replacements):

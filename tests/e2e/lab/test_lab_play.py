@@ -497,7 +497,7 @@ def long_a_broker_for_other_machines_has_a_password():
 
 # No sanitizer: a rule is linked with the ordinary build.
 def test_the_standard_error_of_a_member_is_shown_without_its_log():
-    source = read(ROOT, "parte1-multicast/short.c").replace(
+    source = read(ROOT, "parte1-multicast/short/short.c").replace(
         "node_deliver(", 'fputs("got it", stderr); node_deliver('
     )
     rule = read(ROOT, "examples/languages/chain.py").replace(
@@ -524,7 +524,7 @@ def test_messages_that_are_held_when_the_user_leaves_are_no_loss():
 
 
 def long_a_write_that_a_node_never_sends_breaks_delivery():
-    source = read(ROOT, "parte1-multicast/short.c")
+    source = read(ROOT, "parte1-multicast/short/short.c")
     source = source.replace("multicast_send(", "static int count; if (count++ == 0) multicast_send(")
     with scratch_folder() as folder, playing("parte1", "--rule", write(folder, "mine.c", source)) as session:
         expect(session, "SET x 1", "node3 +deliver")

@@ -75,7 +75,7 @@ def test_the_demo_shows_each_step_between_the_short_programs():
 # No sanitizer: the copy is built without sanitizers.
 def test_the_readmes_demo_and_first_edit_show_their_screens():
     with copied_repository() as clone:
-        source = Path(clone, "parte3-sequencer/short.c")
+        source = Path(clone, "parte3-sequencer/short/short.c")
         for page, language in ("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8"):
             text = Path(ROOT, page).read_text()
             settings = {"AMQP_URL": shared_broker().url, "LC_ALL": language}
@@ -221,13 +221,15 @@ def notices(clone, command, words):
 # No sanitizer: the copy is built without sanitizers.
 def test_each_command_says_that_it_does_not_run_an_edited_short_program():
     with copied_repository() as clone:
-        source = Path(clone, "parte1-multicast/short.c")
+        source = Path(clone, "parte1-multicast/short/short.c")
         original = source.read_text()
         replace_file(source, original + "/* an edit */\n")
         os.utime(source, (1, 1))  # as if the edit had come before the first build
         for command in "run parte1 --ops 3", "play parte1", "demo parte1", "try parte1":
             notices(
-                clone, command, f"parte1-multicast/short.c. For that:\n     build/lab {command} --short\n"
+                clone,
+                command,
+                f"parte1-multicast/short/short.c. For that:\n     build/lab {command} --short\n",
             )
         notices(clone, "run parte1 --ops 3 --reads 0", "build/lab play parte1 --short\n")
 

@@ -63,7 +63,7 @@ def test_the_race_by_hand_needs_no_restart():
         "docker compose exec guide lab lag 3000",
         "docker compose run --rm prompt node1",
         "docker compose run --rm prompt node2",
-        "docker compose -f short.yml up",
+        "cd short && docker compose up",
         "docker compose exec guide cat steps",
     ]
     assert not [line for line in commands_of("parte1", LAG_MS="3000") if " lag " in line]
@@ -80,7 +80,7 @@ def test_each_parts_page_gives_the_guides_recipe():
 def test_no_step_composes_the_users_up_command():
     for part in arguments_by_part():
         commands = commands_of(part, ACCOUNTS="passwords")
-        assert {line for line in commands if " up" in line} <= {"docker compose -f short.yml up"}
+        assert {line for line in commands if " up" in line} <= {"cd short && docker compose up"}
 
 
 def test_lab_lag_lets_typed_writes_race_and_keeps_the_other_faults():

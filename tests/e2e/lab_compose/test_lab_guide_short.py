@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The group of short.yml, without Docker: its guide, and `lab member` around each short program."""
+"""The group of a folder short/, without Docker: its guide, and `lab member` around each short program."""
 
 import contextlib
 import os
@@ -52,7 +52,7 @@ def test_the_guide_types_the_race_once_and_shows_its_result():
         guide = stack.enter_context(Guide(folder, "parte1", "--short", *NODES))
         members = [stack.enter_context(short_node(folder, group, name)) for name in NODES]
         guide.ends_with(DIFFER)
-        assert "  docker compose -f short.yml attach node1\n" in guide.text()
+        assert "  docker compose attach node1\n" in guide.text()
 
         members[0].terminate()
         assert members[0].wait() == 0 and [line["node"] for line in folder.events("stop")] == ["node1"]
@@ -82,19 +82,19 @@ def test_a_second_member_of_the_same_name_does_not_start():
     with Folder() as folder, member(["sh", "-c", "echo up; exec sleep 600"], folder, "node1"):
         wait_until((folder.path / "node1.txt").read_text, "the first member's start")
         status, out, err = lab("member", "echo", "started", NODE_ID="node1", **folder.settings)
-    assert (status, out) == (2, "") and "short.yml attach node1" in err, err
+    assert (status, out) == (2, "") and "docker compose attach node1" in err, err
 
 
 def test_compare_suggests_no_demo_in_a_group_that_has_none():
     with Folder() as folder, Group() as group, short_node(folder, group, "node1"):
         wait_until(lambda: "ready" in (folder.path / "node1.txt").read_text(), "the node's start")
         assert "docker compose run --rm demo" in lab("compare", **folder.settings)[1]
-        status, out, _ = lab("compare", LAB_COMPOSE="docker compose -f short.yml", **folder.settings)
+        status, out, _ = lab("compare", LAB_SHORT="yes", **folder.settings)
     assert status == 2 and "demo" not in out, out
 
 
 def test_each_short_yml_gives_its_guide_the_names_of_its_members():
-    files = sorted(Path(ROOT).glob("p*/short.yml"))
+    files = sorted(Path(ROOT).glob("p*/short/docker-compose.yml"))
     assert len(files) == 4
     for file in files:
         text = file.read_text()

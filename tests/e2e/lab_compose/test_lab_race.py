@@ -48,7 +48,7 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
             screen = group.race(LC_ALL=language)
             assert screen.status == 0 and screen.fits() and screen.winners == ["B", "B", "A"], screen
             assert screen.shows_lesson("parte1") or "as réplicas divergem" in screen.text, screen
-            assert "short.c: docker compose -f short.yml up\n" in screen.text, screen
+            assert "short.c: cd short && docker compose up\n" in screen.text, screen
             assert "FIFO" not in screen.text, "a guarantee that held by luck is shown"
 
         def delays(node):

@@ -170,7 +170,7 @@ class Group(Machine):
 
 def head_of(part):
     """Returns the path of a part's short.c, and its first comment."""
-    (path,) = glob.glob(os.path.join(ROOT, part + "*", "short.c"))
+    (path,) = glob.glob(os.path.join(ROOT, part + "*", "short/short.c"))
     with open(path, encoding="utf-8") as file:
         return path, file.read().split("*/")[0]
 
@@ -179,17 +179,16 @@ def compile_short(part, folder, edit=lambda source: source, options=""):
     """Builds an edited short.c in `folder`, with the cc line of its head. Returns the program's path."""
     path, head = head_of(part)
     shutil.copytree(os.path.join(ROOT, "common", "short"), folder / "common" / "short")
-    (folder / part).mkdir()
-    (folder / part / "short.c").write_text(edit(Path(path).read_text()))
+    place = folder / part / "short"
+    place.mkdir(parents=True)
+    (place / "short.c").write_text(edit(Path(path).read_text()))
 
     line = re.search(r"cc .*", head)[0]
     if succeeds("pkg-config", "--exists", "msgpack-c"):
         line = line.replace("-lmsgpackc", "-lmsgpack-c")  # as the head says
-    done = subprocess.run(
-        ["bash", "-c", f"{line} {options}"], cwd=folder / part, capture_output=True, text=True
-    )
+    done = subprocess.run(["bash", "-c", f"{line} {options}"], cwd=place, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
-    return str(folder / part / "short")
+    return str(place / "short")
 
 
 def replacing(old, new):

@@ -1,5 +1,5 @@
-/* Runs three copies of paxos/short.c on a simulated network that loses, repeats and reorders messages, and
- * kills one node. test_short_paxos.py compiles the copies, whose main functions it calls main1 to main3.
+/* Runs three copies of paxos/short/short.c on a simulated network that loses, repeats and reorders messages,
+ * and kills one node. test_short_paxos.py compiles the copies, whose main functions it calls main1 to main3.
  *
  *     short_paxos_runs FIRST_SEED LAST_SEED
  *
@@ -53,7 +53,7 @@ static int draw(int limit)
     return rand_r(&random_state) % limit;
 }
 
-/* ---- what paxos/short.c calls ---- */
+/* ---- what paxos/short/short.c calls ---- */
 
 void node_start(int argc, char **argv, const char *const roles[])
 {

@@ -519,7 +519,7 @@ def rows_of_the_table(language):
 
 
 def test_each_simplification_is_a_task_or_a_row_of_the_table():
-    files = glob.glob("p*/short.c", root_dir=ROOT) + glob.glob("common/short/*.c", root_dir=ROOT)
+    files = glob.glob("p*/short/short.c", root_dir=ROOT) + glob.glob("common/short/*.c", root_dir=ROOT)
     marks = sorted(name for name in files for _ in range(read(name).count("Simplified:")))
     repaired = [os.path.relpath(head_of(part)[0], ROOT) for part, level in TASKS if level != "both"]
     rows = rows_of_the_table("")
@@ -540,14 +540,14 @@ def long_each_failure_of_the_tasks_shows_by_hand():
 
 
 def test_the_pages_quote_the_real_code():
-    new = read("parte3-sequencer/short.c")
+    new = read("parte3-sequencer/short/short.c")
     for language in ("", ".pt-BR"):
         functions = re.findall(r"^static void .*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)
         assert len(functions) == 4
-        assert all(each in read("parte1-multicast/short.c") + new for each in functions)
+        assert all(each in read("parte1-multicast/short/short.c") + new for each in functions)
 
         adoption = re.search(r"^if \(promise.*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)[0]
-        assert textwrap.indent(adoption, "    ") in read("paxos/short.c")
+        assert textwrap.indent(adoption, "    ") in read("paxos/short/short.c")
 
         assert re.search(r"```c\n(.*?)```", read(f"README{language}.md"), re.S)[1] in new
 
@@ -563,7 +563,10 @@ def test_the_lessons_stand_side_by_side_only_if_no_line_is_cut():
 
 
 def test_the_lessons_of_paxos_and_the_chat_quote_each_function_that_they_name():
-    for part, path, count in (("paxos", "paxos/short.c", 3), ("parte5", "parte5-chat/short.c", 4)):
+    for part, path, count in (
+        ("paxos", "paxos/short/short.c", 3),
+        ("parte5", "parte5-chat/short/short.c", 4),
+    ):
         printed = subprocess.check_output(
             [os.path.join(ROOT, "tools/lessons")], env=os.environ | {"PART": part}, text=True
         )

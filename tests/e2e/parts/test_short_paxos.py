@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests paxos/short.c: on a simulated bad network, and with the experiments of docs/short.md."""
+"""Tests paxos/short/short.c: on a simulated bad network, and with the experiments of docs/short.md."""
 
 import json
 import os
@@ -18,7 +18,7 @@ ADOPTION = "command_replace(&attempt.command, promise.command); /* the adoption 
 
 def simulate(edit=lambda source: source, seeds=1000):
     """Returns the first failure, such as "seed 7: two commands have one number", or ""."""
-    source = edit(Path(ROOT, "paxos/short.c").read_text())
+    source = edit(Path(ROOT, "paxos/short/short.c").read_text())
     with scratch_folder() as folder:
         for node in "123":
             Path(folder, f"node{node}.c").write_text(f"#define main main{node}\n{source}")

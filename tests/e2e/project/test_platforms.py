@@ -21,7 +21,7 @@ from tap import main
 STUDENT_FILES = [
     ("parte3-sequencer/order.c", "parte3 --rule", "order_receive"),
     ("paxos/rules/acceptor.c", "paxos --rule", "acceptor_receive"),
-    ("parte3-sequencer/short.c", "parte3 --short --level order --rule", "submit"),
+    ("parte3-sequencer/short/short.c", "parte3 --short --level order --rule", "submit"),
 ]
 NODE_OF_EXERCISE = ("course/tests/exercises/remote-call/c/account.c", "remote-call", "on_request")
 
@@ -57,7 +57,7 @@ def long_a_char_is_signed_also_where_the_compiler_prefers_unsigned():
 def long_a_division_by_zero_ends_a_program_on_arm64():
     """For 1 / x, the compiler emits a comparison. So, as on arm64, only the added check stops the program."""
     tries = [(source, f"try {arguments}", function) for source, arguments, function in STUDENT_FILES]
-    real_run = ("parte1-multicast/short.c", "run parte1 --short --writers 1 --ops 3 --rule", "submit")
+    real_run = ("parte1-multicast/short/short.c", "run parte1 --short --writers 1 --ops 3 --rule", "submit")
     with copied_repository() as folder:
         path = path_with(folder, uname="echo aarch64")
         for (source, arguments, function), divisor in itertools.product([*tries, real_run], (0, 1)):
@@ -120,7 +120,7 @@ def long_a_lab_that_clang_has_built_finds_the_same_runs():
 def long_the_minute_for_a_start_counts_only_while_the_nodes_can_run():
     stop = 'if (system("(sleep 62; kill -CONT $PPID) & kill -STOP $PPID") != 0) return 1;'
     with scratch_folder() as folder:
-        source = Path(folder, write_with(folder, "parte1-multicast/short.c", "main", stop))
+        source = Path(folder, write_with(folder, "parte1-multicast/short/short.c", "main", stop))
         source.write_text("#include <stdlib.h>\n" + source.read_text())
         with Run("parte1", "--short", "--rule", str(source), "--ops", "3") as run:
             assert len(run.events("node1", "deliver")) >= 3
@@ -135,7 +135,7 @@ def test_no_source_discards_a_result_that_ubuntus_compiler_demands():
 
 def test_the_settings_for_editors_find_the_headers_of_a_students_files():
     flags = source_of("compile_flags.txt").split()
-    patterns = "p*/short.c", "parte*/order.c", "examples/languages/*.c", "exercises/*/skeleton/*.c"
+    patterns = "p*/short/short.c", "parte*/order.c", "examples/languages/*.c", "exercises/*/skeleton/*.c"
     sources = [path for pattern in patterns for path in Path(ROOT).glob(pattern)]
     subprocess.run(["cc", *flags, "-MM", *sources], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
 
@@ -149,7 +149,9 @@ def test_clangd_marks_no_error_in_a_program_that_compiles():
         raise Skip("clangd is not installed")
     with copied_repository() as folder:
         Path(folder, "compile_commands.json").unlink(missing_ok=True)
-        unbraced = write_with(folder, "parte1-multicast/short.c", "submit", "if (command == NULL) return;")
+        unbraced = write_with(
+            folder, "parte1-multicast/short/short.c", "submit", "if (command == NULL) return;"
+        )
         for name in unbraced, "common/net/http/http_server.c":
             status, output = type_in(folder, f"clangd --check={name} --check-lines=1")
             assert status == 0, output

@@ -21,7 +21,7 @@ from repository_copy import copied_repository, type_in
 from tap import main
 from terminal import Terminal
 
-SOURCE = "parte4-leader/short.c"
+SOURCE = "parte4-leader/short/short.c"
 STEP = re.compile(
     r"^```diff\n(?P<diff>[^`]*)```|^```sh\n(?P<command>.*)\n```\n\n```text\n(?P<screen>[^`]*)```", re.M
 )

@@ -145,7 +145,7 @@ def long_each_mechanism_of_recovery_is_needed():
 # Bugs that only real processes show: the file, the edit, the test that finds it, and that test's complaint.
 LEADER_BUGS = [
     (
-        "parte4-leader/catch_up.c",
+        "parte4-leader/recovery/catch_up.c",
         ("else if (order_install(", "else if (!node->starts_leading && order_install("),
         "a_leader_with_an_empty_folder",
         "no follower sent its state to the new leader",
@@ -157,7 +157,7 @@ LEADER_BUGS = [
         "the replaced leader has acknowledged a write",
     ),
     (
-        "parte4-leader/catch_up.c",
+        "parte4-leader/recovery/catch_up.c",
         ("if (leader_keeps_log(node, note))", "if (false)"),
         "does_not_erase_the_log",
         "the leader has lost its log",

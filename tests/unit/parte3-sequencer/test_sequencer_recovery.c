@@ -1,6 +1,6 @@
 /* parte3-sequencer/sequencer_recovery and checkpoint: the sequencer's decisions after a failure. The history
  * has room for four commands. */
-#include "parte3-sequencer/sequencer_recovery.h"
+#include "parte3-sequencer/recovery/sequencer_recovery.h"
 
 #include "tests/unit/unit.h"
 

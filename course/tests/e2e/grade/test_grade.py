@@ -335,7 +335,7 @@ def long_the_skeleton_in_a_returned_handout_is_not_taken_for_the_rule():
 
 def long_a_short_program_is_named_and_gets_no_grade():
     need_sandbox()
-    short = read(ROOT, "parte2-multipub/short.c")
+    short = read(ROOT, "parte2-multipub/short/short.c")
     with tempfile.TemporaryDirectory() as folder:
         for name in ("ana/short.c", "bia/order.c", "caio/short.c"):
             write(folder, f"class/{name}", short)

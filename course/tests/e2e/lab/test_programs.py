@@ -20,8 +20,8 @@ from tap import main
 
 RULES = Path(ROOT, "course/tests/rules")
 EXAMPLES = Path(ROOT, "examples/languages")
-SEQUENCER = Path(ROOT, "parte3-sequencer/short.c")
-LEADER = Path(ROOT, "parte4-leader/short.c")
+SEQUENCER = Path(ROOT, "parte3-sequencer/short/short.c")
+LEADER = Path(ROOT, "parte4-leader/short/short.c")
 GUARANTEES = "delivery", "fifo", "causal_order", "total_order", "convergence"
 SIGNS = {"holds": "✓", "violated": "✗"}
 

@@ -2,7 +2,7 @@
 #ifndef ORDEM_SEQUENCER_HISTORY_H
 #define ORDEM_SEQUENCER_HISTORY_H
 
-#include "sequencer.h"
+#include "../sequencer.h"
 
 #define SEQUENCER_HISTORY_MAX 4096 /* length of the broker's history queue */
 

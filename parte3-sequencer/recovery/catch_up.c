@@ -1,10 +1,10 @@
 /* How a node catches up after a restart or a gap: it asks its peers for their store, and answers their
  * requests. It also watches the sequencer, because a gap can be given up only while that runs. */
+#include "../node.h"
 #include "checkpoint.h"
 #include "common/base/min_max.h"
 #include "common/base/random.h"
 #include "common/base/words.h"
-#include "node.h"
 
 #define SILENCE_MS   4000  /* a sequencer that is silent for this long counts as down */
 #define GIVE_UP_MS   30000 /* an older gap is skipped; noticing a dead connection takes less time */

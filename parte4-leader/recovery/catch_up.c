@@ -1,6 +1,6 @@
 /* How a node catches up after a restart, a gap or a new epoch: it asks its peers for their store, and answers
  * their requests. Until then its reads wait. It also watches the leader. */
-#include "node.h"
+#include "../node.h"
 
 #define SILENCE_MS 4000 /* a leader that is silent for this long counts as down */
 
