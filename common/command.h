@@ -28,6 +28,10 @@ int command_parse(struct text line, struct command *command, struct error *error
  * its user means, as SET x = 1 does. Otherwise returns NULL. */
 const char *command_advice(const struct command *command);
 
+/* A digest of what a command writes. It tells a retry from another write with the same id, and is never 0.
+ * Digests are stored, so this function must not change. */
+uint32_t command_digest(struct text key, struct text value);
+
 /* The answer to HELP, in the user's language. */
 const char *command_help(void);
 

@@ -40,15 +40,14 @@ static void notify(struct learner_process *learner, const struct paxos_operation
     peers_post(&learner->process.peers, ROLE_CLIENT, members_bit(client), "/notification", body, 0);
 }
 
-/* Warns if the command differs from the first one with its client and timestamp. A snapshot has no digests,
- * so this learner cannot tell if it got the first one from its disk or from a peer. */
+/* Warns if the command differs from the first one with its client and timestamp. */
 static void log_repeat(struct learner_process *learner, const struct client_command *command)
 {
     const struct session name = {command->client, command->timestamp};
     const struct message message = command_json_message(&learner->reader);
     uint32_t first = sessions_get_digest(&learner->rule.sessions, name);
 
-    if (first == 0 || first == command_json_digest(command)) {
+    if (first == 0 || first == command_json_digest(&learner->reader)) {
         event_repeat(&learner->process.log, &message);
     } else {
         event_clash(&learner->process.log, &message, command_json_explain_clash(&learner->reader));
@@ -105,20 +104,15 @@ void learner_log_holds(struct learner_process *learner, const struct paxos_messa
 
 /* ---- applying ---- */
 
-/* Correct proposers never let an unreadable command through. If one is decided anyway, every learner treats
- * it as a read: it takes its place in the order and changes nothing. */
 static bool read_command(struct learner_process *learner, const struct client_command *command)
 {
-    struct text text = {command->bytes, command->length};
-    size_t plain = command_json_read_plain(text, &learner->reader.operation, &learner->reader.command);
     struct error error;
 
-    if ((plain > 0 && plain == text.length) || command_json_read(&learner->reader, text, &error) == 0) {
-        return true;
+    if (command_json_read_decided(&learner->reader, command, &error) != 0) {
+        log_say(&learner->process.log, LOG_WARNING, "discard", "a decided command: %s", error.text);
+        return false;
     }
-    learner->reader.operation = (struct paxos_operation){.type = COMMAND_GET};
-    log_say(&learner->process.log, LOG_WARNING, "discard", "a decided command: %s", error.text);
-    return false;
+    return true;
 }
 
 void learner_apply(struct learner_process *learner, const struct paxos_action *action)
@@ -138,7 +132,7 @@ void learner_apply(struct learner_process *learner, const struct paxos_action *a
         version = learner_state_apply(&learner->state, &learner->reader.operation);
         learner->stats.delivered++;
         sessions_set_digest(&learner->rule.sessions, (struct session){command->client, command->timestamp},
-                            command_json_digest(command));
+                            command_json_digest(&learner->reader));
     }
     if (!is_readable) {
         return;

@@ -13,7 +13,8 @@
 #define SESSIONS_PER_ROW 1024 /* the rows hold sessions 1 to 1024, 1025 to 2048, … */
 #define SESSION_ROWS     (SESSIONS_MAX / SESSIONS_PER_ROW + 1) /* the rows are a ring */
 
-/* The `entries` of a row are an array of struct session, in little-endian byte order. */
+/* The `entries` of a row are an array of struct session, in little-endian byte order. The row of `digests` at
+ * the same place has a uint32_t for each. A file from before version 2.0.0 gets that table empty. */
 _Static_assert(sizeof(struct session) == 16, "the format of the file");
 
 static const char schema[] =
@@ -24,6 +25,8 @@ static const char schema[] =
     "CREATE TABLE IF NOT EXISTS resources (name TEXT PRIMARY KEY, data TEXT NOT NULL,"
     " version INTEGER NOT NULL, timestamp INTEGER NOT NULL) WITHOUT ROWID;"
     "CREATE TABLE IF NOT EXISTS sessions (place INTEGER PRIMARY KEY, first INTEGER NOT NULL,"
+    " entries BLOB NOT NULL);"
+    "CREATE TABLE IF NOT EXISTS digests (place INTEGER PRIMARY KEY, first INTEGER NOT NULL,"
     " entries BLOB NOT NULL);"
     "INSERT OR IGNORE INTO counters VALUES (1, 0, 0, 0, 0, 0);"
     "COMMIT;";
@@ -41,6 +44,8 @@ int learner_disk_open(struct learner_disk *disk, const char *folder, struct snap
         database_prepare(database, "INSERT OR REPLACE INTO resources VALUES (?, ?, ?, ?)",
                          &disk->put_resource, error) != 0 ||
         database_prepare(database, "INSERT OR REPLACE INTO sessions VALUES (?, ?, ?)", &disk->put_sessions,
+                         error) != 0 ||
+        database_prepare(database, "INSERT OR REPLACE INTO digests VALUES (?, ?, ?)", &disk->put_digests,
                          error) != 0) {
         return error->code;
     }
@@ -68,29 +73,40 @@ static int write_resources(struct learner_disk *disk, struct error *error)
     return code;
 }
 
+/* Writes a row of `sessions` or `digests`. `before` is the number of the session before its first. */
+static int write_row(struct learner_disk *disk, sqlite3_stmt *put, uint64_t before, const void *entries,
+                     size_t size, struct error *error)
+{
+    sqlite3_bind_int64(put, 1, (sqlite3_int64)(before / SESSIONS_PER_ROW % SESSION_ROWS));
+    sqlite3_bind_int64(put, 2, (sqlite3_int64)before + 1);
+    sqlite3_bind_blob64(put, 3, entries, size, SQLITE_STATIC);
+    return database_step(&disk->database, put, N_("writing"), error);
+}
+
 static int write_sessions(struct learner_disk *disk, struct error *error)
 {
     const struct checkpoint *next = &disk->next;
-    int code = 0;
 
-    for (size_t done = 0; code == 0 && done < next->session_count;) {
-        uint64_t before = next->noted - next->session_count + done; /* the number of the previous session */
+    for (size_t done = 0; done < next->session_count;) {
+        uint64_t before = next->noted - next->session_count + done;
         size_t count = MIN(SESSIONS_PER_ROW - before % SESSIONS_PER_ROW, next->session_count - done);
-        sqlite3_bind_int64(disk->put_sessions, 1, (sqlite3_int64)(before / SESSIONS_PER_ROW % SESSION_ROWS));
-        sqlite3_bind_int64(disk->put_sessions, 2, (sqlite3_int64)before + 1);
-        sqlite3_bind_blob64(disk->put_sessions, 3, next->sessions + done, count * sizeof *next->sessions,
-                            SQLITE_STATIC);
-        code = database_step(&disk->database, disk->put_sessions, N_("writing"), error);
+        if (write_row(disk, disk->put_sessions, before, next->sessions + done, count * sizeof *next->sessions,
+                      error) != 0 ||
+            write_row(disk, disk->put_digests, before, next->digests + done, count * sizeof *next->digests,
+                      error) != 0) {
+            return error->code;
+        }
         done += count;
     }
-    return code;
+    return 0;
 }
 
 static void write_checkpoint(uv_work_t *work)
 {
     struct learner_disk *disk = container_of(work, struct learner_disk, work);
     const struct checkpoint *next = &disk->next;
-    const char *begin = next->whole ? "BEGIN; DELETE FROM resources; DELETE FROM sessions;" : "BEGIN;";
+    const char *begin =
+        next->whole ? "BEGIN; DELETE FROM resources; DELETE FROM sessions; DELETE FROM digests;" : "BEGIN;";
     char end[320];
 
     snprintf(end, sizeof end,
@@ -125,6 +141,7 @@ static void on_written(uv_work_t *work, int status)
         buffer_free(&disk->next.bytes);
         free(disk->next.rows);
         free(disk->next.sessions);
+        free(disk->next.digests);
         disk->next = (struct checkpoint){0};
     }
     if (disk->on_saved != NULL) {
@@ -154,10 +171,13 @@ static void gather_sessions(struct checkpoint *next, const struct sessions *sess
     uint64_t first = MAX(noted - noted % SESSIONS_PER_ROW, sessions->forgotten) + 1;
 
     next->session_count = 0;
+    next->digest_count = 0;
     for (uint64_t i = first; noted < sessions->noted && i <= sessions->noted; i++) {
         struct session session = sessions_get(sessions, i);
         *memory_add(next->sessions, next->session_count, next->session_capacity) =
             (struct session){htole64(session.client), htole64(session.timestamp)};
+        *memory_add(next->digests, next->digest_count, next->digest_capacity) =
+            htole32(sessions_get_digest(sessions, session));
     }
 }
 
@@ -235,15 +255,22 @@ static int take_sessions(void *owner, sqlite3_stmt *row, struct error *error)
     const char *bytes = sqlite3_column_blob(row, 1);
     struct session session;
     size_t count = (size_t)sqlite3_column_bytes(row, 1) / sizeof session;
+    const char *digests = sqlite3_column_blob(row, 2);
+    uint32_t digest;
+    size_t digest_count = (size_t)sqlite3_column_bytes(row, 2) / sizeof digest;
 
     for (size_t i = 0; i < count; i++, number++) {
         if (number <= sessions->noted) {
             continue; /* the learner has forgotten this session since it wrote the row */
         }
         memcpy(&session, bytes + i * sizeof session, sizeof session);
-        if (number != sessions->noted + 1 ||
-            !sessions_note(sessions, le64toh(session.client), le64toh(session.timestamp))) {
+        session = (struct session){le64toh(session.client), le64toh(session.timestamp)};
+        if (number != sessions->noted + 1 || !sessions_note(sessions, session.client, session.timestamp)) {
             return refuse_damaged(N_("the list of recent commands has a gap or a duplicate"), error);
+        }
+        if (i < digest_count) {
+            memcpy(&digest, digests + i * sizeof digest, sizeof digest);
+            sessions_set_digest(sessions, session, le32toh(digest));
         }
     }
     return 0;
@@ -265,8 +292,10 @@ int learner_disk_read(struct learner_disk *disk, struct snapshot *snapshot, stru
     if (code != 0 ||
         database_each(database, "SELECT name, data, version, timestamp FROM resources ORDER BY version",
                       take_resource, &snapshot->state, error) != 0 ||
-        database_each(database, "SELECT first, entries FROM sessions ORDER BY first", take_sessions,
-                      &snapshot->sessions, error) != 0) {
+        database_each(database,
+                      "SELECT first, sessions.entries, digests.entries"
+                      " FROM sessions LEFT JOIN digests USING (place, first) ORDER BY first",
+                      take_sessions, &snapshot->sessions, error) != 0) {
         return error->code;
     }
     if (snapshot->sessions.noted != disk->noted) {

@@ -24,11 +24,13 @@ struct checkpoint {
     size_t row_count, row_capacity;
     struct session *sessions; /* owned; the last one has the number `noted` */
     size_t session_count, session_capacity;
+    uint32_t *digests; /* owned; one for each session */
+    size_t digest_count, digest_capacity;
 };
 
 struct learner_disk {
     struct database database;
-    struct sqlite3_stmt *put_resource, *put_sessions;
+    struct sqlite3_stmt *put_resource, *put_sessions, *put_digests;
     uv_work_t work;
     bool writing; /* the thread owns `next` and the database */
     struct checkpoint next;

@@ -28,7 +28,7 @@ int clients_post_propose(struct process_request *request)
     if (!command_is_write(proposer->reader.operation.type) && (waits || is_stale)) {
         client_reads_take(proposer, request, is_stale);
     } else {
-        client_writes_take(proposer, request, waits);
+        client_writes_take(proposer, request, waits ? HTTP_OK : HTTP_ACCEPTED);
     }
     return 0;
 }

@@ -133,10 +133,11 @@ void sessions_copy(struct sessions *to, const struct sessions *from)
     sessions_free(to);
     if (from->capacity > 0) {
         to->ring = memory_new(from->capacity * sizeof *to->ring);
-        to->digests = memory_new_zeroed(from->capacity, sizeof *to->digests);
+        to->digests = memory_new(from->capacity * sizeof *to->digests);
         to->next = memory_new(from->capacity * sizeof *to->next);
         to->buckets = memory_new(from->capacity * sizeof *to->buckets);
         memcpy(to->ring, from->ring, from->capacity * sizeof *to->ring);
+        memcpy(to->digests, from->digests, from->capacity * sizeof *to->digests);
         memcpy(to->next, from->next, from->capacity * sizeof *to->next);
         memcpy(to->buckets, from->buckets, from->capacity * sizeof *to->buckets);
     }

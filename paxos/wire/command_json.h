@@ -34,8 +34,14 @@ int command_json_read(struct command_reader *reader, struct text text, struct er
 /* Fills `command` from a canonical form, without a full parse. Returns false if `bytes` is not canonical. */
 bool command_json_identify(struct text bytes, struct client_command *command);
 
-/* Returns a digest of the canonical form, for sessions_set_digest. It is never 0. */
-uint32_t command_json_digest(const struct client_command *command);
+/* Reads a command of an instance. Correct proposers never let an unreadable one through. If one is decided
+ * anyway, this function fails as command_json_read does, and leaves a read in `reader`: that takes its place
+ * in the order, and changes nothing. */
+int command_json_read_decided(struct command_reader *reader, const struct client_command *command,
+                              struct error *error);
+
+/* Returns the digest of what the reader's command writes, for sessions_set_digest. It is never 0. */
+uint32_t command_json_digest(const struct command_reader *reader);
 
 /* Explains why the reader's command has no effect: an earlier one has the same identity. */
 const char *command_json_explain_clash(const struct command_reader *reader);

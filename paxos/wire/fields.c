@@ -94,7 +94,7 @@ static bool scan_batch_member(struct json_scan *scan, struct json_member *member
     }
     if (first == '[') {
         member->kind = JSON_ARRAY;
-        return text_is_one_of(member->name, "writes sessions values");
+        return text_is_one_of(member->name, "writes sessions digests values");
     }
     member->kind = first == 't' || first == 'f' ? JSON_BOOLEAN : JSON_NUMBER;
     return member->kind == JSON_BOOLEAN || field_item_number(member->text, &number);

@@ -5,9 +5,9 @@
 #include "common/json/json.h"
 #include "common/json/json_scan.h"
 
-/* Like json_object_read, but the arrays "writes", "sessions" and "values" may stay as they are in `text`,
- * which must outlive the object. Their items are parsed one by one afterwards, so a canonical copy would be
- * wasted. */
+/* Like json_object_read, but the arrays "writes", "sessions", "digests" and "values" may stay as they are in
+ * `text`, which must outlive the object. Their items are parsed one by one afterwards, so a canonical copy
+ * would be wasted. */
 int field_read_batch(struct json_object *object, struct text text, struct error *error);
 
 /* Reads a whole number from `low` to `high`. This function and the following ones fail with

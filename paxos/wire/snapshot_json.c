@@ -36,8 +36,26 @@ static uint64_t put_sessions(struct buffer *out, const struct sessions *sessions
         put_hash(out, i > first ? "," : "", session.client);
         put_hash(out, ",", session.timestamp);
     }
+    buffer_add_string(out, "],\"digests\":[");
+    for (uint64_t i = first; i <= last; i++) {
+        json_add_int(out, i > first ? "," : "", sessions_get_digest(sessions, sessions_get(sessions, i)));
+    }
     buffer_add_char(out, ']');
     return last;
+}
+
+int snapshot_put_sessions(struct buffer *out, uint64_t instance, const struct sessions *sessions,
+                          const struct json_object *question, struct error *error)
+{
+    uint64_t noted = 0;
+
+    if (field_optional(question, "noted", 0, PAXOS_INSTANCE_MAX, &noted, error) != 0) {
+        return error->code;
+    }
+    json_add_int(out, "{\"instanceId\":", (int64_t)instance);
+    put_sessions(out, sessions, noted);
+    buffer_add_char(out, '}');
+    return 0;
 }
 
 int snapshot_put_page(struct buffer *out, uint32_t learner, uint64_t instance,
@@ -82,30 +100,49 @@ void snapshot_put_question(struct buffer *out, const struct snapshot *snapshot)
     buffer_add_char(out, '}');
 }
 
-static int take_sessions(struct snapshot *snapshot, const struct json_object *page, struct error *error)
+/* Returns 0, which means "unknown", if the array has no valid item left. */
+static uint32_t take_digest(struct json_scan *digests)
+{
+    struct text item;
+    uint64_t digest;
+
+    if (!field_next(digests, &item) || !field_item_number(item, &digest) || digest > UINT32_MAX) {
+        return 0;
+    }
+    return (uint32_t)digest;
+}
+
+int snapshot_take_sessions(struct sessions *sessions, const struct json_object *page, uint64_t *instance,
+                           uint64_t *noted, struct error *error)
 {
     struct json_scan items = {0};
+    struct json_scan digests = {0};
     struct text client, timestamp;
     struct session session;
     uint64_t from = 0;
+    bool has_digests = json_object_get(page, "digests") != NULL;
 
-    if (field_number(page, "from", 1, PAXOS_INSTANCE_MAX, &from, error) != 0 ||
-        field_array(page, "sessions", &items, error) != 0) {
+    if (field_number(page, "instanceId", 0, PAXOS_INSTANCE_MAX, instance, error) != 0 ||
+        field_number(page, "noted", 0, PAXOS_INSTANCE_MAX, noted, error) != 0 ||
+        field_number(page, "from", 1, PAXOS_INSTANCE_MAX, &from, error) != 0 ||
+        field_array(page, "sessions", &items, error) != 0 ||
+        (has_digests && field_array(page, "digests", &digests, error) != 0)) {
         return error->code;
     }
-    if (snapshot->sessions.noted == 0) {
-        sessions_forget(&snapshot->sessions, from - 1);
+    if (sessions->noted == 0) {
+        sessions_forget(sessions, from - 1);
     }
-    if (from != snapshot->sessions.noted + 1) {
+    if (from != sessions->noted + 1) {
         return error_set(error, ERROR_FIELD_VALUE, "the list of recent commands is incomplete");
     }
     while (field_next(&items, &client)) {
         if (!field_next(&items, &timestamp) || !field_item_number(client, &session.client) ||
             !field_item_number(timestamp, &session.timestamp) ||
-            !sessions_note(&snapshot->sessions, session.client, session.timestamp)) {
+            !sessions_note(sessions, session.client, session.timestamp)) {
             return error_set(error, ERROR_FIELD_VALUE,
                              "the list of recent commands has a gap or a duplicate");
         }
+        sessions_set_digest(sessions, session, has_digests ? take_digest(&digests) : 0);
     }
     return 0;
 }
@@ -128,16 +165,16 @@ static int take_resources(struct snapshot *snapshot, const struct json_object *p
 
 /* The snapshot takes its counters from the last page. If the sender went back to an older state between two
  * pages, a rewritten resource may be in neither, so that is an error. */
-static int take_numbers(struct snapshot *snapshot, const struct json_object *page, struct error *error)
+int snapshot_take_page(struct snapshot *snapshot, const struct json_object *page, struct error *error)
 {
     struct learner_state *state = &snapshot->state;
     uint64_t before = snapshot->instance;
     uint64_t noted = 0;
 
     snapshot->whole = false;
-    if (field_number(page, "instanceId", 0, PAXOS_INSTANCE_MAX, &snapshot->instance, error) != 0 ||
-        field_number(page, "commands", 0, PAXOS_INSTANCE_MAX, &state->commands, error) != 0 ||
-        field_number(page, "noted", 0, PAXOS_INSTANCE_MAX, &noted, error) != 0) {
+    if (snapshot_take_sessions(&snapshot->sessions, page, &snapshot->instance, &noted, error) != 0 ||
+        take_resources(snapshot, page, error) != 0 ||
+        field_number(page, "commands", 0, PAXOS_INSTANCE_MAX, &state->commands, error) != 0) {
         return error->code;
     }
     state->writes = snapshot->writes.last;
@@ -149,12 +186,4 @@ static int take_numbers(struct snapshot *snapshot, const struct json_object *pag
                                  "the snapshot of another learner");
     }
     return 0;
-}
-
-int snapshot_take_page(struct snapshot *snapshot, const struct json_object *page, struct error *error)
-{
-    if (take_sessions(snapshot, page, error) != 0 || take_resources(snapshot, page, error) != 0) {
-        return error->code;
-    }
-    return take_numbers(snapshot, page, error);
 }

@@ -51,6 +51,7 @@ static struct world_options options_of(uint64_t seed, enum paxos_variant variant
 {
     struct world_options options = paxos_world_options_of(seed, variant);
 
+    options.reuses_ids = variant == PAXOS_SKIPS_SESSIONS || (variant == PAXOS_RIGHT && seed % 4 == 0);
 #ifdef PAXOS_TINY_LIMITS
     options.window = 1 + (unsigned)(seed % 3);
 #endif
@@ -104,7 +105,7 @@ static void run_one(uint64_t seed)
 struct share {
     uint64_t found;            /* the first seed that violates a property; 0: none */
     uint64_t failed_invariant; /* a seed under which an invariant of a rule fails; 0: none */
-    uint64_t applied, leaders, most_leaders, snapshots, restores, changes, finished;
+    uint64_t applied, leaders, most_leaders, snapshots, restores, changes, finished, clashes;
 };
 
 /* Runs every `workers`-th seed from `first` up to `end`. A failing seed lowers `end` for all workers. */
@@ -131,6 +132,7 @@ static struct share run_share(uint64_t first, _Atomic uint64_t *end, unsigned wo
         share.snapshots += counts.snapshots;
         share.restores += counts.restores;
         share.changes += counts.changes;
+        share.clashes += counts.clashes;
         share.finished += counts.finished;
     }
     return share;
@@ -145,6 +147,7 @@ static void add_share(struct share *sum, const struct share *share)
     sum->snapshots += share->snapshots;
     sum->restores += share->restores;
     sum->changes += share->changes;
+    sum->clashes += share->clashes;
     sum->finished += share->finished;
 }
 
@@ -211,6 +214,7 @@ static void print_totals(uint64_t count, double seconds, const struct share *all
     print_message("%" PRIu64 " times a leader, in one world %" PRIu64 "; ", all->leaders, all->most_leaders);
     print_message("%" PRIu64 " snapshots; %" PRIu64 " backups installed; ", all->snapshots, all->restores);
     print_message("%" PRIu64 " changes of members; ", all->changes);
+    print_message("%" PRIu64 " reused ids refused; ", all->clashes);
     print_message("stores finished writes %" PRIu64 " times\n", all->finished);
 }
 
@@ -239,7 +243,7 @@ static void the_rules_survive_all_schedules(void **state)
     if (count >= 1000) { /* the schedules must exercise the rules, or they would prove nothing */
         assert_true(all.applied > count && all.leaders > count && all.most_leaders > 10);
         assert_true(all.snapshots > count / 100 && all.changes > count / 100 && all.finished > count);
-        assert_true(all.restores > count / 1000);
+        assert_true(all.restores > count / 1000 && all.clashes > count / 20);
     }
 }
 
@@ -292,6 +296,7 @@ static void bad_proposers_are_caught(void **state)
     expect_caught(PAXOS_REFUSES_LATE, "a leader that refuses what it has proposed");
     expect_caught(PAXOS_NAMES_ONE, "a proposer that decides with one acceptor of several");
     expect_caught(PAXOS_COUNTS_NEW_DISK, "a proposer that counts a disk that is new");
+    expect_caught(PAXOS_SKIPS_SESSIONS, "a new leader that does not copy the ids of earlier commands");
 }
 
 static void bad_learners_are_caught(void **state)

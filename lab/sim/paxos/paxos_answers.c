@@ -13,7 +13,16 @@ static struct world_operation *find_write(uint64_t client, uint64_t timestamp)
     return matches ? operation : NULL;
 }
 
-static void complete(struct world_operation *operation)
+static struct world_operation *find_command(const struct client_command *command)
+{
+    struct world_operation *first = find_write(command->client, command->timestamp);
+    bool is_twin =
+        first != NULL && first->twin != NULL && first->twin->judged.value == world_value_of(command);
+
+    return is_twin ? first->twin : first;
+}
+
+void client_complete(struct world_operation *operation)
 {
     operation->learner = NULL;
     if (operation->judged.completed == REGISTER_NEVER) {
@@ -36,7 +45,7 @@ void client_read(unsigned token, uint64_t version)
 
     if (operation->judged.completed == REGISTER_NEVER) {
         operation->judged.value = version > 0 ? world_write(version)->judged.value : 0;
-        complete(operation);
+        client_complete(operation);
     }
 }
 
@@ -128,7 +137,7 @@ static void apply(struct paxos_member *learner, struct world_operation *write)
 static void answer_applied(struct paxos_member *learner, const struct paxos_action *action)
 {
     const struct client_command *command = &action->value->commands[action->command];
-    struct world_operation *write = find_write(command->client, command->timestamp);
+    struct world_operation *write = find_command(command);
 
     if (write == NULL || write->asked == 0 || command->length != sizeof write->judged.value) {
         recorder_violation(PAXOS_VALIDITY, _("%s applies a value that no client wrote"), learner->name);
@@ -141,19 +150,21 @@ static void answer_applied(struct paxos_member *learner, const struct paxos_acti
         recorder_violation(PAXOS_AGREEMENT, _("%s applies a value that no majority accepted in one ballot"),
                            learner->name);
     }
-    complete(write);
+    if (!world.options.reuses_ids) {
+        client_complete(write);
+    }
 }
 
 /* The proposer reports that a value is decided, or that its outcome is unknown. */
 static void answer_value(const struct paxos_member *proposer, const struct value *value, bool is_decided)
 {
     for (size_t i = 0; value != NULL && i < value->count; i++) {
-        struct world_operation *write = find_write(value->commands[i].client, value->commands[i].timestamp);
+        struct world_operation *write = find_command(&value->commands[i]);
         if (write != NULL) {
             write->owing &= ~members_bit(proposer->id);
-            if (is_decided) {
+            if (is_decided && !world.options.reuses_ids) {
                 write->decided = true;
-                complete(write);
+                client_complete(write);
             }
         }
     }
@@ -161,7 +172,9 @@ static void answer_value(const struct paxos_member *proposer, const struct value
 
 static void answer_refused(const struct paxos_member *proposer, struct world_operation *write)
 {
-    if (write != NULL) {
+    if (write != NULL && write->twin != NULL) { /* the refusal does not say which of the two it means */
+        write->twin->owing &= ~members_bit(proposer->id);
+    } else if (write != NULL) {
         write->owing &= ~members_bit(proposer->id);
         write->refused++;
         RECORD(RECORD_DETAIL, _("client-%u gets a refusal for value %u"), write->client + 1,

@@ -192,10 +192,10 @@ void check_answers(void)
     }
 }
 
-/* A write that was refused each time must never be applied. */
+/* A write that was refused each time, or because of its id, must never be applied. */
 void check_refusal(const struct world_operation *operation)
 {
-    if (operation->applied && operation->refused == operation->asked) {
+    if (operation->applied && (operation->refused == operation->asked || operation->has_clashed)) {
         recorder_violation(PAXOS_ANSWERS, _("client-%u got a refusal for value %u, but a learner applies it"),
                            operation->client + 1, operation->judged.value);
     }

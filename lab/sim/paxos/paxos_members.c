@@ -4,6 +4,7 @@
 #include "lab/sim/paxos/paxos_bugs.h"
 #include "lab/sim/paxos/paxos_checks.h"
 #include "lab/sim/paxos/paxos_commit.h"
+#include "lab/sim/paxos/paxos_outcomes.h"
 #include "lab/sim/paxos/paxos_stores.h"
 
 #include "common/memory.h"
@@ -96,6 +97,9 @@ static void carry_out(struct paxos_member *member, const struct paxos_action *ac
         RECORD(RECORD_DETAIL, _("%s gives up ballot %llu.%u"), member->name, round, action->ballot.proposer);
     } else {
         client_answered(member, action);
+    }
+    if (world.options.reuses_ids) {
+        reuse_note_action(member, action);
     }
 }
 
@@ -196,6 +200,9 @@ void member_tick(struct paxos_member *member, uint64_t draw)
     if (coordinates) {
         commit_tick(member);
     }
+    if (member->role == TO_PROPOSERS && world.options.reuses_ids) {
+        reuse_copy_sessions(member);
+    }
 }
 
 /* ---- starts and crashes ---- */
@@ -271,6 +278,7 @@ static void stop(struct paxos_member *member)
 {
     if (member->role == TO_PROPOSERS) {
         proposer_free(&member->proposer);
+        outcomes_free(&member->outcomes);
         member->proposer = (struct proposer){0};
     } else if (member->role == TO_ACCEPTORS) {
         acceptor_free(&member->acceptor);

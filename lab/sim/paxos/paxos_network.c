@@ -24,7 +24,7 @@ static void describe_message(const struct paxos_message *message, struct buffer 
         buffer_add_format(out, " [%llu:%s", (unsigned long long)proposal->instance,
                           proposal->value == NULL ? " no-op" : "");
         for (size_t c = 0; proposal->value != NULL && c < proposal->value->count; c++) {
-            unsigned number = (unsigned)proposal->value->commands[c].timestamp;
+            unsigned number = world_value_of(&proposal->value->commands[c]);
             unsigned resource = world.operations[(number - 1) % WORLD_OPERATIONS].resource;
             buffer_add_format(out, " %c=%u", 'x' + (int)resource, number);
         }

@@ -2,6 +2,7 @@
 
 #include "lab/sim/paxos/paxos_answers.h"
 #include "lab/sim/paxos/paxos_members.h"
+#include "lab/sim/paxos/paxos_outcomes.h"
 
 /* Chooses the proposer that a client asks, and prefers a leader. */
 static struct paxos_member *choose_proposer(uint64_t draw)
@@ -29,8 +30,8 @@ static void ask(struct world_operation *operation, struct paxos_member *member)
     if (is_write) {
         RECORD(RECORD_MAIN, _("%s gets SET %c=%u from client-%u"), member->name, name, value,
                operation->client + 1);
-        const struct client_command command = {operation->client + 1, value, (const char *)&value,
-                                               sizeof value};
+        const struct client_command command = {operation->client + 1, operation->timestamp,
+                                               (const char *)&value, sizeof value};
         proposer_submit(proposer, &command, &world.actions);
     } else {
         RECORD(RECORD_MAIN, _("%s gets GET %c from client-%u"), member->name, name, operation->client + 1);
@@ -53,11 +54,15 @@ static void begin_operation(unsigned client, bool is_write, unsigned resource)
         *world.current[client] =
             (struct world_operation){.client = client,
                                      .resource = resource,
+                                     .timestamp = (uint32_t)world.operations_count,
                                      .judged = {.invoked = ++world.moment,
                                                 .completed = REGISTER_NEVER,
                                                 .seq = REGISTER_NO_SEQ,
                                                 .value = is_write ? world.operations_count : 0,
                                                 .is_write = is_write}};
+        if (is_write && world.options.reuses_ids) {
+            reuse_choose_id(world.current[client]);
+        }
     }
 }
 

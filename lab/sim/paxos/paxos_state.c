@@ -85,3 +85,13 @@ void stores_post(struct paxos_member *from, struct paxos_member *to, struct stor
 {
     network_post((struct paxos_packet){from, to, .stores = message});
 }
+
+uint32_t world_value_of(const struct client_command *command)
+{
+    uint32_t value = 0;
+
+    if (command->length == sizeof value) {
+        memcpy(&value, command->bytes, sizeof value);
+    }
+    return value;
+}

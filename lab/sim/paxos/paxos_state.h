@@ -9,6 +9,7 @@
 #include "paxos/rules/contact.h"
 #include "paxos/rules/coordinator.h"
 #include "paxos/rules/learner.h"
+#include "paxos/rules/outcomes.h"
 #include "paxos/rules/proposer.h"
 #include "paxos/rules/succession.h"
 
@@ -128,9 +129,10 @@ struct paxos_member {
     struct world_snapshot saved; /* a learner's checkpoint, or a store's backup of one */
 
     struct proposer proposer;
-    struct contact contact; /* used only while healing: before, needless elections help to find bugs */
-    uint64_t decided;       /* its disk says that all instances up to this one are decided */
-    bool knows_one;         /* its settings name only acceptor 1 */
+    struct outcomes outcomes; /* used only with `reuses_ids` */
+    struct contact contact;   /* used only while healing: before, needless elections help to find bugs */
+    uint64_t decided;         /* its disk says that all instances up to this one are decided */
+    bool knows_one;           /* its settings name only acceptor 1 */
 
     struct acceptor acceptor;
     uint32_t identity;      /* the identity of its disk */
@@ -149,10 +151,13 @@ struct paxos_member {
     size_t lost_writes; /* the number of applied writes at the time when it lost its disk */
 };
 
-/* A client's request. Its token is its index; a write's value and timestamp are the index plus 1. */
+/* A client's request. Its token is its index; a write's value is the index plus 1. */
 struct world_operation {
     unsigned client, resource;
     struct register_operation judged;
+    uint32_t timestamp;           /* of a write: its value, or that of the write whose id it reuses */
+    struct world_operation *twin; /* the later write that reuses its id, or NULL */
+    bool has_clashed;             /* a leader has refused it because of its id */
     struct paxos_member *learner; /* NULL unless a read waits until this learner has applied `instance` */
     uint64_t instance;
     unsigned asked, refused; /* how often it was sent to a proposer, and refused */
@@ -194,6 +199,7 @@ extern struct paxos_world {
 } world;
 
 const struct world_operation *world_write(uint64_t number);
+uint32_t world_value_of(const struct client_command *command); /* 0 if no client has written it */
 unsigned world_token(const struct world_operation *operation);
 bool stores_is_live(const struct paxos_member *learner, const struct paxos_member *store);
 struct paxos_member *stores_with_latest_backup(void);

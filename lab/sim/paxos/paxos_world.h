@@ -31,6 +31,7 @@ enum paxos_variant {
     STORE_SHUT_OUT,         /* a coordinator lets no store rejoin while it commits (breaks liveness) */
     STORE_COUNTS_GAPS,      /* a store takes its last write as proof of all earlier ones */
     STORE_NOT_AWAITED,      /* a learner lets acceptors forget instances that are in no backup */
+    PAXOS_SKIPS_SESSIONS,   /* a new leader does not copy the learners' sessions */
     PAXOS_VARIANTS,
 };
 
@@ -41,14 +42,15 @@ struct world_options {
     enum paxos_variant variant;
     const bool *skipped; /* one flag for each of WORLD_STEPS, or NULL */
     unsigned steps;
-    bool scripted; /* the caller chooses the steps */
-    bool recorded; /* record events in the recorder */
-    bool brief;    /* record only the start of the healing */
+    bool reuses_ids; /* see paxos_outcomes.h */
+    bool scripted;   /* the caller chooses the steps */
+    bool recorded;   /* record events in the recorder */
+    bool brief;      /* record only the start of the healing */
 };
 
 /* Counts the events of a run. The tests check with it that the schedules reach the hard cases. */
 struct world_counts {
-    unsigned snapshots, restores, leaders, changes, finished;
+    unsigned snapshots, restores, leaders, changes, finished, clashes;
     size_t writes; /* that learners have applied */
 };
 

@@ -2,8 +2,10 @@
 """Tests Paxos with real proposers, acceptors and learners: requests, kills and pauses."""
 
 import concurrent.futures
+import contextlib
 import itertools
 import resource
+import sqlite3
 import sys
 import threading
 
@@ -62,28 +64,25 @@ def test_a_command_of_parts_1_to_4_is_accepted():
         assert cluster.read("k")["value"] == [True]
 
 
-def test_a_proposal_without_wait_gets_202_and_is_decided_later():
+def test_a_proposal_without_wait_gets_202_and_its_instance():
     with Cluster(learners=1) as cluster:
-        cluster.start()
-        command = cluster.command(**SET)
-
-        def accepted():  # retries, because a leader that steps down drops its queued commands
-            status, reply = cluster.propose(command, query="")
-            assert (status, reply["status"]) == (202, "accepted") and reply["proposerId"] in (1, 2, 3), reply
-            return cluster.read("x")["value"] == 1
-
-        wait_until(accepted, "the write")
-        assert cluster.read("x")["version"] == 1
+        status, reply = cluster.start().propose(SET, query="")
+        assert (status, reply["status"]) == (202, "accepted"), reply
+        assert reply.keys() == {"status", "instanceId", "proposerId"}, reply
+        assert cluster.read("x")["value"] == 1
+        decided = cluster.learners[0].get(f"/instance/{reply['instanceId']}")[1]
+        assert decided["state"] == "applied" and decided["value"] is not None, decided
 
 
-def test_a_command_that_got_202_is_lost_if_the_leader_dies():
-    with Cluster(proposers=1, acceptors=1, learners=1, TIMEOUT_MS=3000) as cluster:
+def test_a_command_that_no_majority_accepts_gets_no_202():
+    with Cluster(proposers=1, acceptors=1, learners=1) as cluster:
         (leader,) = cluster.proposers
         cluster.start().write("x", "decided")
         cluster.acceptors[0].kill()
-        assert (
-            leader.post("/propose", cluster.command(operation="SET", resource="x", data="queued"))[0] == 202
+        status, reply, _ = leader.post(
+            "/propose", cluster.command(operation="SET", resource="x", data="lost")
         )
+        assert status in (503, 504), reply  # 503 if the leader has stepped down already
         leader.kill()
         assert cluster.start().read("x")["value"] == "decided"
 
@@ -148,43 +147,72 @@ def test_published_ports_that_do_not_fit_are_ignored_with_one_warning():
                 assert len(wait_until(lambda: warnings_about_ports(proposer), "the warning")) == 1
 
 
-def test_a_different_command_with_a_used_timestamp_gets_a_warning():
+def assert_only_retries_succeed(cluster, first):
+    for query, success in ("?wait=decided", 200), ("", 202):
+        for change in {"data": 2}, {"resource": "y"}:
+            status, reply = cluster.propose(first | change, query=query)
+            assert status == 409 and "clientId and timestamp" in reply["error"], (status, reply)
+        assert cluster.propose(first | {"notify": "elsewhere:1"}, query=query)[0] == success
+    assert (cluster.read("x")["version"], cluster.read("y")["version"]) == (1, 0)
+
+
+def test_a_different_command_with_a_used_timestamp_is_refused():
     with Cluster(proposers=1, learners=1, TIMEOUT_MS="2000") as cluster:
-        cluster.start()
-        first = cluster.command(**SET)
-        others = [first | {"resource": f"k{i}"} for i in range(4)]
-        for _ in range(2):
-            assert "warning" not in cluster.propose(first)[1]
-
-        status, reply = cluster.propose(others[0])
-        assert (status, reply["repeated"]) == (200, True) and "timestamp" in reply["warning"], reply
-        status, reply = cluster.propose(first | {"data": 2}, query="")
-        assert status == 202 and "timestamp" in reply["warning"], reply
-        wait_until(lambda: len(cluster.leader().events("discard")) >= 2, "both warnings in the log")
-
-        replies = in_threads(4, lambda i: cluster.propose(others[i] | {"timestamp": 1000})[1])
-        written = [cluster.read(other["resource"])["version"] > 0 for other in others]
-        assert sum(written) == 1 and written == ["warning" not in reply for reply in replies], replies
-
-
-def test_a_retry_gets_no_warning_from_members_that_have_not_seen_its_first_command():
-    with Cluster(proposers=2, learners=1) as cluster:
         first = cluster.start().command(**SET)
-        learner = cluster.learners[0]
-        instance = cluster.propose(first)[1]["instanceId"]
-        wait_until(
-            lambda: all(each.status()["forgotten"] >= instance for each in cluster.acceptors), "a checkpoint"
-        )
-        cluster.leader().kill()
-        learner.kill()
-        learner.start().wait_healthy()
+        assert cluster.propose(first)[0] == 200
+        assert_only_retries_succeed(cluster, first)
 
-        cluster.propose(first | {"data": 2})
-        for query in ("?wait=decided", ""):
-            assert "warning" not in cluster.propose(first, query=query)[1]
+        others = [first | {"resource": f"k{i}", "timestamp": 1000} for i in range(4)]
+        statuses = in_threads(4, lambda i: cluster.propose(others[i])[0])
+        written = [cluster.read(other["resource"])["version"] > 0 for other in others]
+        assert sorted(statuses) == [200, 409, 409, 409] and written == [each == 200 for each in statuses]
+
+
+def write_until_forgotten(cluster):
+    """Returns a decided command that only the learners still know."""
+    first = cluster.command(**SET)
+    instance = cluster.propose(first)[1]["instanceId"]
+    wait_until(
+        lambda: all(each.status()["forgotten"] >= instance for each in cluster.acceptors), "a checkpoint"
+    )
+    return first
+
+
+def test_a_used_timestamp_is_refused_after_a_restart_of_all_members():
+    with Cluster(proposers=2, learners=1) as cluster:
+        first = write_until_forgotten(cluster.start())
+        for member in cluster.all():
+            member.kill()
+        assert_only_retries_succeed(cluster.start(), first)
+
+
+def test_a_new_leader_answers_writes_once_one_learner_answers():
+    with Cluster(proposers=2, learners=2) as cluster:
+        first = write_until_forgotten(cluster.start())
+        for member in (*cluster.learners, *cluster.proposers):
+            member.kill()
+        leader = cluster.start(*cluster.proposers).leader()
+        with contextlib.suppress(OSError):  # no answer
+            status, reply, _ = leader.post("/propose", first | {"data": 2}, timeout=1)
+            assert status in (307, 503, 504), reply
+        assert_only_retries_succeed(cluster.start(cluster.learners[1]), first)
+
+
+def test_an_id_from_a_checkpoint_without_digests_counts_as_a_retry():
+    with Cluster(proposers=1, learners=1) as cluster:
+        first = write_until_forgotten(cluster.start())
+        for member in cluster.all():
+            member.stop()
+        with contextlib.closing(sqlite3.connect(f"{cluster.learners[0].folder}/learner.db")) as file:
+            file.execute("DROP TABLE digests")  # the format of version 1.16.0
+
+        later = cluster.start().command(operation="SET", resource="z", data=1)
+        assert [cluster.propose(each)[0] for each in (first, first | {"data": 2}, later)] == [200, 200, 200]
         assert cluster.read("x")["value"] == 1
-        wait_until(lambda: len(learner.events("discard")) >= 3, "the repetitions at the learner")
-        assert {event["level"] for event in learner.events("discard")} == {"info"}
+        for member in cluster.all():
+            member.stop()
+        cluster.start()
+        assert [cluster.propose(each)[0] for each in (first, later, later | {"data": 2})] == [200, 200, 409]
 
 
 def test_a_stale_read_comes_from_any_proposer_and_says_how_old_it_is():
@@ -258,7 +286,7 @@ def test_a_repeated_command_is_decided_once():
         else:
             assert sorted("repeated" in reply for _, reply, _ in answers) == [False, True, True], answers
         wait_until(
-            lambda: "repeated" in cluster.propose(command | {"data": "other"})[1],
+            lambda: "repeated" in cluster.propose(command)[1],
             "a leader that reports the decision",
         )
         assert cluster.read(command["resource"])["version"] == int(command["resource"][1:])

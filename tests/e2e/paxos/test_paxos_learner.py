@@ -296,7 +296,8 @@ def test_a_damaged_checkpoint_is_refused_and_left_alone():
 
             database = sqlite3.connect(path)
             database.executescript(
-                "DROP TABLE resources; DROP TABLE sessions; DROP TABLE counters;" + "".join(before)
+                "DROP TABLE resources; DROP TABLE sessions; DROP TABLE digests; DROP TABLE counters;"
+                + "".join(before)
             )
             database.close()
         learner.start().wait_healthy()
