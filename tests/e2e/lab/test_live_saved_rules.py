@@ -1,0 +1,139 @@
+#!/usr/bin/python3
+"""Scenes with a folder of rules. `lab try` of every release has saved such scenes, and they still play.
+
+No sanitizer: a rule is linked with the ordinary build.
+"""
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+from ordem import ROOT, Skip, lab, scratch_folder
+from rabbitmq import shared_broker
+from released import saved
+from tap import main
+
+STEPS = {
+    "parte1": "flow\nnode1 SET x 1\nexpect x = 1 at node2\n",
+    "parte3": "flow\nnode1 SET x 1\nexpect x = 1 at node2\n",
+    "parte5": "ana login\nana create sala\nana pub sala oi\nexpect oi at server3\nexpect kept\n",
+    "paxos": "flow\nproposer-1 SET x 1\nexpect x = 1 at learner-1\n",
+}
+FOLDERS = {
+    "parte1": "parte1-multicast",
+    "parte3": "parte3-sequencer",
+    "parte5": "parte5-chat/rules",
+    "paxos": "paxos/rules",
+}
+HERE = '\nstatic void __attribute__((constructor)) mark(void) { fclose(fopen(MARK, "w")); }\n'
+
+
+def git(*arguments):
+    done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True)
+    if done.returncode != 0:
+        raise Skip("this copy lacks the history of the releases")
+    return done.stdout
+
+
+def copy_rules(commit, part, folder):
+    """Returns a folder with the part's rules, as `lab try` of that commit has copied them."""
+    rules = Path(folder, "Ana's rules")
+    rules.mkdir()
+    archive = git("archive", f"{commit}:{FOLDERS[part]}")
+    subprocess.run(["tar", "-x", "--wildcards", "*.[ch]"], input=archive, cwd=rules, check=True)
+    return rules
+
+
+def append(path, text):
+    path.write_text(path.read_text(encoding="utf-8") + text, encoding="utf-8")
+
+
+def play(rules, part, **environment):
+    scene = rules / "a.scene"
+    scene.write_text(f"title t\npart {part}\nrule .\nstep s\n{STEPS[part]}")
+    return lab("live", "--play", "--out", f"{rules.parent}/logs", str(scene), **environment)
+
+
+def check_edited(commit, part, *names, **environment):
+    """Each edited file creates a file of its own at the start, which proves that the scene has run it."""
+    with scratch_folder() as folder:
+        rules = copy_rules(commit, part, folder)
+        for name in names:
+            append(rules / name, "#include <stdio.h>" + HERE.replace("MARK", f'"{folder}/{name}"'))
+        status, out, errors = play(rules, part, **environment)
+        assert status == 0 and "warning" not in errors, (commit, out, errors)
+        assert all(Path(folder, name).exists() for name in names), commit
+
+
+def test_the_table_of_hashes_has_every_release():
+    git("cat-file", "-e", "c1e9455")
+    table = subprocess.check_output(f"{ROOT}/tools/released-rules", text=True)
+    assert Path(ROOT, "lab/live/old_rules/released.txt").read_text() == table
+
+
+def test_the_scenes_that_the_last_release_saved_end_with_their_violation():
+    with saved("scenes", "ca4bffcf") as folder:
+        for scene in "chat/writes_kept", "paxos/agreement", "parte3/run":
+            logs = f"{folder}/{scene}.logs"
+            status, out, errors = lab(
+                "live", "--play", "--out", logs, f"{folder}/{scene}.scene", AMQP_URL=shared_broker().url
+            )
+            assert status == 0 and "✗" in out, (scene, out, errors)
+
+
+def test_an_edited_rule_of_parte1_of_version_1_5_plays():
+    check_edited("be6cc1bf", "parte1", "order.c")
+
+
+def long_edited_rules_of_the_chat_of_versions_1_10_to_1_16_play():
+    check_edited("2260d19a", "parte5", "replication.c", "replication_idle.c", "bully.c", "berkeley.c")
+    for commit in "d8e3038c", "b4047cf2", "653eaea8":
+        check_edited(commit, "parte5", "replication_primary.c", "berkeley.c")
+    check_edited("ca4bffcf", "parte5", "replication_idle.c", "replication_sets.c", "chat.c")
+
+
+def long_edited_rules_of_paxos_of_versions_1_5_to_1_16_play():
+    for commit in "be6cc1bf", "67692197", "0b03488a", "ca4bffcf":
+        check_edited(commit, "paxos", "acceptor.c", "learner.c", "sessions.c")
+
+
+def long_an_edited_file_that_has_moved_to_recovery_plays():
+    check_edited("ca4bffcf", "parte3", "catch_up.c", "history.c", AMQP_URL=shared_broker().url)
+
+
+def test_all_sources_get_an_edited_header():
+    with scratch_folder() as folder:
+        rules = copy_rules("HEAD", "parte1", folder)
+        for name, pattern, addition in (
+            ("order.h", r"struct order \{\n", "long delivered[4096];\n"),
+            ("order.c", r"void order_receive\(.*\n\{\n", "order->delivered[4095]++;\n"),
+        ):
+            text, count = re.subn(pattern, rf"\g<0>{addition}", (rules / name).read_text(encoding="utf-8"))
+            assert count == 1, name
+            (rules / name).write_text(text, encoding="utf-8")
+        status, out, errors = play(rules, "parte1")
+        assert status == 0, (out, errors)
+
+
+def test_the_lab_names_only_the_edited_file_if_the_rules_do_not_compile():
+    with scratch_folder() as folder:
+        rules = copy_rules("0b03488a", "paxos", folder)
+        for path in rules.iterdir():  # as an editor on Windows saves them
+            path.write_bytes(b"\xef\xbb\xbf" + path.read_bytes().replace(b"\n", b"\r\n"))
+        append(rules / "learner.c", "int mine(void) { return gone(); }\n")
+        status, _, errors = play(rules, "paxos")
+        assert status != 0 and f"{rules}/learner.c:" in errors, errors
+        assert errors.splitlines()[-1].endswith(": learner.c"), errors
+
+
+def test_an_edited_file_that_no_longer_exists_is_not_ignored():
+    with scratch_folder() as folder:
+        rules = copy_rules("0b03488a", "parte3", folder)
+        append(rules / "sequence.c", "/* an edit */\n")
+        status, _, errors = play(rules, "parte3", AMQP_URL=shared_broker().url)
+        assert status != 0 and errors.splitlines()[-1].endswith(": sequence.c"), errors
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
