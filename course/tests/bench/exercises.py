@@ -115,7 +115,7 @@ def measure_pass(folder, exercise, name, rounds):
             raise Failure(f"{name} does not pass: its outcome is {answer['outcome']}")
         ours.append(used)
         if REFERENCE:
-            path = os.path.join(REFERENCE, "tests/exercises", exercise, name)  # a link in newer versions
+            path = os.path.join(REFERENCE, "course/tests/exercises", exercise, name)
             reference.append(time_reference(folder, exercise, path))
     seconds = median(ours)
     rows = [

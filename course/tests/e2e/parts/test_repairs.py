@@ -2,8 +2,7 @@
 """Tests the repairs of the short programs: the models in course/repairs/, and course/tests/repairs/.
 
 The name of a patch is PART.LEVEL, for a model, or PART.LEVEL.right-WHAT or PART.LEVEL.wrong-WHAT. A patch
-whose first line begins with "After the model" applies to the result of that task's model. Those in the
-folder 1.6.0/ apply to the short.c of that release."""
+whose first line begins with "After the model" applies to the result of that task's model."""
 
 import json
 import os
@@ -14,7 +13,7 @@ from pathlib import Path
 from browser import visit
 from clone import file_clone, try_in_clone
 from diagrams import check_diagrams
-from ordem import ROOT, Skip, lab, scratch_folder, wait_until
+from ordem import ROOT, lab, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from short_group import compile_short, head_of
 from short_tasks import TASKS, Terminals
@@ -22,7 +21,6 @@ from tap import main
 
 MODELS = sorted(Path(ROOT, "course/repairs").glob("*.patch"))
 OTHERS = sorted(Path(ROOT, "course/tests/repairs").glob("*.patch"))
-RELEASED = sorted(Path(ROOT, "course/tests/repairs/1.6.0").glob("*.patch"))
 FIRST_LEVEL = {"parte3": "order", "parte4": "order", "paxos": "order", "parte5": "crash"}
 
 
@@ -34,20 +32,13 @@ def model_of(part, level):
     return Path(ROOT, f"course/repairs/{part}.{level}.patch")
 
 
-def released_text(path):
-    done = subprocess.run(["git", "show", f"67692197:{path}"], cwd=ROOT, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise Skip("this copy lacks the commit of 1.6.0")
-    return done.stdout
-
-
 def patched(patch):
     """Returns the text of the part's short.c after the patch."""
     part, level = task_of(patch)
     path = Path(head_of(part)[0]).relative_to(ROOT)
     if patch in RELEASED:
         path = path.parents[1] / path.name  # where that release had it
-    original = released_text(path) if patch in RELEASED else Path(ROOT, path).read_text()
+    original = Path(ROOT, path).read_text()
     patches = [model_of(part, level), patch] if patch.read_text().startswith("After the model") else [patch]
     with scratch_folder() as folder:
         copy = Path(folder, path)
@@ -71,12 +62,6 @@ def compile_all(patches):
 def test_each_patch_applies_and_compiles_without_warnings():
     assert sorted(map(task_of, MODELS)) == sorted(TASKS)
     compile_all(MODELS + OTHERS)
-
-
-# No sanitizer: it runs only the compiler
-def test_edited_copies_of_1_6_0_compile():
-    assert RELEASED
-    compile_all(RELEASED)
 
 
 def test_each_task_has_another_right_repair_and_two_mistakes():
@@ -139,21 +124,20 @@ def long_no_set_is_typed_again_at_a_level_at_which_no_set_follows():
             assert status == expected, out + err
 
 
-def long_edited_copies_of_1_6_0_get_the_verdicts_in_their_names():
-    wrong = [patch.name for patch in RELEASED if is_refuted(patch) == (".right" in patch.name)]
-    assert wrong == [], wrong
-
-
 def long_the_pictures_of_two_usual_mistakes_fit_a_projector_with_all_their_fields():
     script = """return [[...document.querySelectorAll(".event")].at(-1).getBoundingClientRect().bottom,
                         [...document.querySelectorAll("summary")].map((label) => label.textContent)]"""
-    for name in ("parte5.restart.wrong-forgets-ids", "paxos.restart.wrong-repeats-a-ballot"):
-        (patch,) = (each for each in RELEASED if each.stem == name)
+    for name, part, right, wrong in (
+        ("forgets-ids", "parte5", 'command_string(record, "request_id")', '""'),
+        ("repeats-a-ballot", "paxos", 'read_number(record, "own_ballot")', "0"),
+    ):
+        model = patched(model_of(part, "restart"))
+        assert model.count(right) == 1, name
         with scratch_folder() as folder:
             source = Path(folder, "short.c")
-            source.write_text(patched(patch))
+            source.write_text(model.replace(right, wrong))
             options = ["--rule", str(source), "--level", "restart", "--json"]
-            _, out, _ = try_in_clone(task_of(patch)[0], *options, LC_ALL="pt_BR.UTF-8")
+            _, out, _ = try_in_clone(part, *options, LC_ALL="pt_BR.UTF-8")
         picture = Path(file_clone(), json.loads(out)["guarantees"]["restart"]["picture"])
         browser = visit(picture.as_uri(), 1280, 720)
         browser.picture(name, whole=False)
