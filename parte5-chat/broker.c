@@ -303,7 +303,7 @@ static void repeat(struct chat_broker *broker, struct pending_request *request, 
         return;
     }
     if (!roll_call_is_complete(&broker->roll)) {
-        /* A backup of version 1.7.0 may have forwarded the last call to a dead primary. */
+        /* The last call may be unanswered, as when a server has died before it read its copy. */
         bool may_be_lost =
             broker->roll.confirmed > 0 && now_ms >= broker->called_roll_ms + broker->timeout_ms;
         if (!broker->roll.is_called || may_be_lost) {

@@ -282,7 +282,7 @@ static void compare_lists(struct reference_process *reference, unsigned number, 
     uint64_t alive = reference_list(&reference->rule);
 
     if (list.length == 0 || list.length >= MEMBERS_NAMES_MAX) {
-        return; /* an earlier version, or a third-party server */
+        return; /* a third-party server */
     }
     for (unsigned i = 1; i <= reference->rule.count; i++) {
         struct text other = text_of(reference->server_lists[i]);

@@ -238,9 +238,7 @@ static struct chat_message request_of(const struct chat_console *client, struct 
 static size_t find_unsettled(const struct chat_console *client, const struct change *write)
 {
     for (size_t i = 0; i < client->unsettled.count; i++) {
-        const struct change *other = client->unsettled.items[i];
-        if (other->type == write->type && text_equal(other->user, write->user) &&
-            text_equal(other->target, write->target) && text_equal(other->body, write->body)) {
+        if (change_writes_same(client->unsettled.items[i], write)) {
             return i;
         }
     }
@@ -457,7 +455,7 @@ static void show_message(struct chat_console *client, struct text topic, struct 
     free(shown);
 }
 
-/* A program that reads the output gets the released form, that of a post in the receiver's channel. */
+/* A program that reads the output gets the form of a post in the receiver's channel. */
 static void show_private_message(struct chat_console *client, struct text receiver, struct text sender,
                                  struct text body)
 {

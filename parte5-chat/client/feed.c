@@ -148,7 +148,7 @@ static int read_publication(struct chat_process *process, const struct text *fra
     enum chat_service service = process->received.service;
     bool is_post = service == SERVICE_PUBLICATION || service == SERVICE_PUBLISH;
     bool is_private = service == SERVICE_PRIVATE_MESSAGE || service == SERVICE_MESSAGE;
-    if (!is_post && !is_private) {
+    if (!is_post && !is_private && service != SERVICE_PRIVATE_NOTICE) {
         return error_set(error, ERROR_FIELD_VALUE, "its service is \"%s\"", chat_service_name(service));
     }
     return 0;
@@ -191,10 +191,14 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
         return;
     }
     uint64_t now_ms = clock_monotonic_ms();
-    struct change fields = change_from_publication(&process->received);
-    struct change *post = change_new(&fields);
-    reader_hear_publication(&feed->reader, topic, post, process->received.after_id, now_ms, &out);
-    change_unref(post);
+    if (process->received.service == SERVICE_PRIVATE_NOTICE) {
+        reader_hear_notice(topic);
+    } else {
+        struct change fields = change_from_publication(&process->received);
+        struct change *post = change_new(&fields);
+        reader_hear_publication(&feed->reader, topic, post, process->received.after_id, now_ms, &out);
+        change_unref(post);
+    }
     advance_fetch(feed, now_ms);
     show_posts(feed, &out);
 }

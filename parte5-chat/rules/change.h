@@ -30,6 +30,7 @@ struct change {
     struct text body;     /* the text; CHANGE_REGISTER: the password hash; CHANGE_IN_SYNC_SET: server names */
     int64_t timestamp_ms; /* since 1970, by the primary's clock; no rule reads it */
     int64_t clock;        /* the primary's Lamport time */
+    bool majority;        /* CHANGE_IN_SYNC_SET: its primary acknowledges only what a majority has stored */
 
     int64_t seq;   /* its position in the log, or CHANGE_NO_SEQ */
     int64_t epoch; /* the epoch of the primary that numbered it */
@@ -38,6 +39,13 @@ struct change {
 static inline bool change_is_message(const struct change *change)
 {
     return change->type == CHANGE_PUBLISH || change->type == CHANGE_MESSAGE;
+}
+
+/* Compares what two requests write, and not when they were made. */
+static inline bool change_writes_same(const struct change *a, const struct change *b)
+{
+    return a->type == b->type && text_equal(a->user, b->user) && text_equal(a->target, b->target) &&
+           text_equal(a->body, b->body);
 }
 
 /* Returns the type's name in files and logs: "login", "publish" … */

@@ -7,9 +7,7 @@
  * Servers with other SERVERS never meet, but may share a broker. So the reference server names the chat that
  * is being served, and a new server stays away from the broker unless it or a peer holds that chat.
  *
- * It guarantees: the logs of two chats never mix, although they use the same seqs and epochs.
- *
- * It does not recognise a server before 1.9.0, which sends no id. */
+ * It guarantees: the logs of two chats never mix, although they use the same seqs and epochs. */
 #include "parte5-chat/rules/identity.h"
 
 /* In a log that was begun before 1.9.0, the first request id serves as the chat's id. */

@@ -108,7 +108,7 @@ static void release_held(const struct reader *reader, struct reader_topic *topic
     drop_held(topic);
 }
 
-/* Servers before version 1.9.0 name no place at a join. Such topics start before the next publication. */
+/* A third-party server may name no place at a join. Such topics start before the next publication. */
 static void start_waiting_topics(struct reader *reader, const struct change *post)
 {
     for (struct reader_topic *topic = reader->topics; topic != NULL; topic = topic->next) {
@@ -146,6 +146,7 @@ static void begin_fetch(struct reader *reader, struct reader_topic *topic, uint6
 {
     reader->fetch = (struct reader_fetch){.topic = topic, .limit = FIRST_PAGE};
     topic->check_at_ms = now_ms + READER_QUIET_MS;
+    topic->has_notice = false;
     DL_DELETE(reader->topics, topic); /* the topics take turns */
     DL_APPEND(reader->topics, topic);
 }
@@ -162,7 +163,8 @@ bool reader_wants_page(struct reader *reader, uint64_t now_ms)
         return true;
     }
     for (struct reader_topic *topic = reader->topics; topic != NULL; topic = topic->next) {
-        if (!reader->lacks_history && has_started(topic) && now_ms >= topic->check_at_ms) {
+        bool is_due = topic->has_notice || now_ms >= topic->check_at_ms;
+        if (!reader->lacks_history && has_started(topic) && is_due) {
             begin_fetch(reader, topic, now_ms);
             return true;
         }

@@ -40,6 +40,7 @@ struct reader_topic {
     size_t held_count, held_capacity;
 
     uint64_t check_at_ms;
+    bool has_notice;   /* since the last fetch began, a server has announced a post without its text */
     int64_t committed; /* the end of the log at the last check; 0 if unknown */
 };
 
@@ -89,6 +90,12 @@ bool reader_can_order(const struct change *post);
 /* Takes a post from the proxy. `after_id` is the id of the topic's previous post, or empty. */
 void reader_hear_publication(struct reader *reader, struct reader_topic *topic, struct change *post,
                              struct text after_id, uint64_t now_ms, struct reader_output *out);
+
+/* Takes the notice of a post that only the history has. */
+static inline void reader_hear_notice(struct reader_topic *topic)
+{
+    topic->has_notice = true;
+}
 
 /* Returns true if the client must request the page that `reader->fetch` describes. Begins a fetch if one is
  * due. */

@@ -138,24 +138,41 @@ static bool refuse_if_throttled(struct server *server, const struct client_reque
     return wait_ms > 0;
 }
 
+/* True for a `register` whose id is new. With a known id it is a retry only if it has the stored password, so
+ * it is checked like a login. */
+static bool needs_new_hash(const struct server *server, const struct client_request *request)
+{
+    struct uuid id = client_request_id(request);
+
+    return request->message->service == SERVICE_REGISTER && !server_has_applied(server, text_of(id.text));
+}
+
+static void check_password(struct server *server, const struct client_request *request);
+
 static void finish_password_request(struct server *server, const struct client_request *request,
                                     const struct password_task *task)
 {
     struct change change;
 
     (void)change_from_request(request->message, &change);
+    if (change.type == CHANGE_REGISTER) {
+        change.body = text_of(task->hash);
+    }
     if (!server_leads(server)) {
         server_refuse(server, request, CHAT_NO_PRIMARY);
     } else if (task->no_memory) {
         server_refuse(server, request, CHAT_NO_MEMORY);
-    } else if (change.type == CHANGE_REGISTER) {
-        change.body = text_of(task->hash);
+    } else if (needs_new_hash(server, request) != task->makes_hash) { /* the log has changed meanwhile */
+        check_password(server, request);
+    } else if (task->makes_hash) {
         server_submit_write(server, request, change);
     } else if (!refuse_if_throttled(server, request)) {
         /* The delay is checked again here, or parallel guesses would bypass it. */
         accounts_record(&server->accounts->tries, change.user, task->succeeded, clock_monotonic_ms());
         if (task->succeeded) {
             server_submit_write(server, request, change);
+        } else if (change.type == CHANGE_REGISTER) {
+            server_refuse(server, request, CHAT_REUSED_ID);
         } else { /* one text for both causes, so that it does not reveal which users exist */
             server_refuse(server, request, CHAT_WRONG_PASSWORD);
         }
@@ -194,7 +211,7 @@ static void check_password(struct server *server, const struct client_request *r
     copy_frames(entry, request);
     DL_APPEND(server->accounts->hashing, entry);
     int code;
-    if (message->service == SERVICE_REGISTER) {
+    if (needs_new_hash(server, request)) {
         code = passwords_hash(passwords, &entry->task, message->password, &error);
     } else {
         code = passwords_compare(passwords, &entry->task, message->password, hash, &error);
@@ -210,9 +227,6 @@ static void hear_password_request(struct server *server, const struct client_req
     const struct chat_message *message = request->message;
     struct uuid id = client_request_id(request);
     struct password_request *retried = find_retry(server->accounts->hashing, message, id);
-    bool registers = message->service == SERVICE_REGISTER;
-    bool is_applied = chat_find_request(&server->chat, text_of(id.text)) != NULL;
-    struct change change;
 
     if (message->password.length == 0) {
         server_refuse(server, request, CHAT_PASSWORD_NEEDED);
@@ -223,9 +237,7 @@ static void hear_password_request(struct server *server, const struct client_req
     } else if (retried != NULL) { /* the retry may have a new envelope */
         free_frames(retried);
         copy_frames(retried, request);
-    } else if (registers && is_applied && change_from_request(message, &change)) {
-        server_submit_write(server, request, change); /* a retry needs no second hash */
-    } else if (registers || !refuse_if_throttled(server, request)) {
+    } else if (needs_new_hash(server, request) || !refuse_if_throttled(server, request)) {
         check_password(server, request);
     }
 }

@@ -5,8 +5,8 @@
  * peer's connection instead, the *return path*. Both servers then log which port is unreachable.
  *
  * Servers greet each other as often as they send heartbeats. A greeting shows that the link works, offers its
- * connection as a return path, and describes its sender. It has the form of an answer to `heartbeat`, which
- * servers before 1.9.0 ignore. The simulated faults (NET_…) do not apply to it. */
+ * connection as a return path, and describes its sender. It has the form of an answer to `heartbeat`. The
+ * simulated faults (NET_…) do not apply to it. */
 #include "common/base/words.h"
 #include "parte5-chat/server/server_replicated.h"
 

@@ -13,8 +13,7 @@ struct pending_write {
     char request_id[UUID_LENGTH + 1];
     enum chat_service service;
     enum chat_encoding encoding;
-    bool has_client_id;                   /* the client chose the id, so the answer repeats it */
-    char login_user[NAME_MAX_LENGTH + 1]; /* the user who gets a token in the answer, or "" */
+    bool has_client_id; /* the client chose the id, so the answer repeats it */
     uint64_t since_ms;
     size_t count;
     struct text frames[ZMQ_FRAMES_MAX]; /* the bytes follow the struct */
@@ -76,17 +75,20 @@ void server_refuse_pending_writes(struct server *server, const char *why)
     server_forget_pending_writes(server, true);
 }
 
-/* Registers the client for the answer. Returns NULL if the table is full. */
-static struct pending_write *add_pending(struct server *server, const struct client_request *request,
-                                         struct text request_id)
+/* A retry takes the place of its first attempt. */
+static bool has_room_for(const struct server *server, struct text request_id)
+{
+    return HASH_COUNT(server->pending_writes) < PENDING_WRITES_MAX ||
+           find_pending(server, request_id) != NULL;
+}
+
+/* Registers the client for the answer. */
+static void add_pending(struct server *server, const struct client_request *request, struct text request_id)
 {
     const struct chat_message *message = request->message;
     size_t count = request->count - 1;
 
     forget_pending(server, find_pending(server, request_id)); /* a retry may have a new envelope */
-    if (HASH_COUNT(server->pending_writes) >= PENDING_WRITES_MAX) {
-        return NULL;
-    }
     struct pending_write *pending = memory_new(sizeof *pending + texts_length(request->frames, count));
     *pending = (struct pending_write){.service = message->service,
                                       .encoding = message->encoding,
@@ -94,12 +96,8 @@ static struct pending_write *add_pending(struct server *server, const struct cli
                                       .since_ms = server_rules_ms(server),
                                       .count = count};
     memcpy(pending->request_id, request_id.bytes, UUID_LENGTH);
-    if (message->service == SERVICE_LOGIN && server->accounts != NULL) {
-        memcpy(pending->login_user, message->user.bytes, message->user.length);
-    }
     texts_copy(pending->frames, (char *)(pending + 1), request->frames, count);
     HASH_ADD(hh, server->pending_writes, request_id, UUID_LENGTH, pending);
-    return pending;
 }
 
 void server_answer_write(struct server *server, struct change *change)
@@ -112,10 +110,8 @@ void server_answer_write(struct server *server, struct change *change)
     }
     struct chat_message answer = answer_to(pending);
     server_trace_reply(server, change);
-    /* The token is for the user who logged in. change->user may differ, if a client has reused another user's
-     * request id. */
-    if (pending->login_user[0] != '\0') {
-        answer.token = server_new_token(server, text_of(pending->login_user), &token);
+    if (change->type == CHANGE_LOGIN && server->accounts != NULL) {
+        answer.token = server_new_token(server, change->user, &token);
     }
     if (pending->has_client_id && (change->type == CHANGE_LOGIN || change->type == CHANGE_SUBSCRIBE)) {
         answer.seq = change->seq; /* the client's reader starts here */
@@ -137,15 +133,15 @@ void server_submit_write(struct server *server, const struct client_request *req
         return;
     }
     change.request_id = text_of(id.text);
-    struct pending_write *pending = add_pending(server, request, change.request_id);
-    if (pending == NULL) {
+    if (!has_room_for(server, change.request_id)) {
         server_refuse(server, request, CHAT_TOO_MANY);
         return;
     }
     change.timestamp_ms = server_now_ms(server);
     change.clock = lamport_send(&server->process.clock);
-    if (replication_submit(&server->replication, &change, &actions, &error) != 0) {
-        forget_pending(server, pending);
+    if (replication_submit(&server->replication, &change, &actions, &error) == 0) {
+        add_pending(server, request, change.request_id);
+    } else {
         server_refuse(server, request, error.text);
     }
     server_do_replication(server, &actions);

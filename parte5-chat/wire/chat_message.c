@@ -138,6 +138,7 @@ static struct change change_from_item(const struct chat_message *item)
                            .body = item->body,
                            .timestamp_ms = item->timestamp_ms,
                            .clock = item->clock,
+                           .majority = item->majority,
                            .seq = item->seq,
                            .epoch = item->epoch};
 }
@@ -510,6 +511,7 @@ static void write_change(msgpack_packer *packer, enum field_kind kind, const str
         item.user = change->user;
         item.target = change->target;
         item.body = change->body;
+        item.majority = change->majority;
     }
     write_fields(packer, chat_item_sets(kind), &item);
 }

@@ -51,7 +51,7 @@
 #define CHAT_TOO_MANY  "too many wait already"
 #define CHAT_NO_MEMORY "no memory for that at this moment"
 
-/* The description of an empty history. It is not a refusal, so older clients show an empty history. */
+/* The description of an empty history. It is not a refusal: a client that ignores it shows no posts. */
 #define CHAT_NO_CHANNEL "this channel does not exist"
 
 /* Only with ACCOUNTS=passwords. */
@@ -92,6 +92,7 @@ enum chat_service {
     /* Publications of servers. */
     SERVICE_PUBLICATION,
     SERVICE_PRIVATE_MESSAGE,
+    SERVICE_PRIVATE_NOTICE, /* replaces it with ACCOUNTS=passwords, and names only the receiver */
     SERVICE_SERVERS,
     /* Requests to the reference server. */
     SERVICE_RANK,
@@ -172,7 +173,7 @@ struct chat_message {
 
     int64_t to_rank; /* the server that the sender wants to reach */
     int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq, after_epoch; /* of the replication */
-    bool counted, whole, stores_idle;
+    bool counted, whole;
     int64_t idle_epoch, idle_seq, idle_set; /* the lowest bit of `idle_set` is the first server */
     int64_t timeout_ms;                     /* of a list: see struct coordination_message */
     struct change_list changes;
@@ -181,8 +182,9 @@ struct chat_message {
     int64_t standing;         /* a greeting: an enum chat_standing */
     bool has_broker, blocked; /* a greeting; see server_links.c */
 
-    enum change_type type; /* only in an item of `changes`, as are `target` and `body` */
+    enum change_type type; /* only in an item of `changes`, as are the next three */
     struct text target, body;
+    bool majority;
 
     struct buffer unpacked; /* a JSON message as MessagePack; the texts point into it */
 };

@@ -173,7 +173,6 @@ struct chat_message message_from_replication(const struct replication_message *s
                                    .epoch = source->epoch,
                                    .seq = source->seq,
                                    .last_epoch = source->last_epoch,
-                                   .stores_idle = source->stores_idle_sets,
                                    .idle_epoch = source->idle_set.epoch,
                                    .idle_seq = source->idle_set.seq,
                                    .idle_set = servers_to_wire(source->idle_set.servers)};
@@ -218,7 +217,6 @@ bool replication_from_message(const struct chat_message *message, struct replica
                                            .epoch = message->epoch,
                                            .seq = message->seq,
                                            .last_epoch = message->last_epoch,
-                                           .stores_idle_sets = message->stores_idle,
                                            .idle_set = {message->idle_epoch, message->idle_seq,
                                                         servers_from_wire(message->idle_set)}};
     if (type == MESSAGE_ANSWER) {

@@ -20,7 +20,7 @@ const struct field chat_fields[FIELD_COUNT] = {
 #define ALWAYS              (BIT(TIMESTAMP) | BIT(CLOCK) | BIT(REQUEST_ID))
 #define ALL_ANSWERS         (BIT(STATUS) | BIT(DESCRIPTION) | BIT(OUTCOME))
 #define REPLICATION         (BIT(FROM) | BIT(EPOCH) | BIT(SEQ) | BIT(LAST_EPOCH))
-#define IDLE                (BIT(STORES_IDLE) | BIT(IDLE_EPOCH) | BIT(IDLE_SEQ) | BIT(IDLE_SET))
+#define IDLE                (BIT(IDLE_EPOCH) | BIT(IDLE_SEQ) | BIT(IDLE_SET))
 #define REPLICATION_CHANGES (REPLICATION | BIT(AFTER_SEQ) | BIT(AFTER_EPOCH) | BIT(CHANGES))
 
 /* No receiver acts on a `timestamp`, or on the `coordinator` of an election. A chat without passwords ignores
@@ -94,6 +94,8 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
     case SERVICE_PRIVATE_MESSAGE:
         return (struct service){"private_message", .request = BIT(SRC) | BIT(DST) | BIT(MESSAGE),
                                 .request_optional = BIT(SEQ) | BIT(EPOCH) | BIT(AFTER_ID)};
+    case SERVICE_PRIVATE_NOTICE:
+        return (struct service){"private_notice", .request = BIT(DST)};
     case SERVICE_SERVERS:
         return (struct service){"servers", .request = BIT(COORDINATOR),
                                 .request_optional = BIT(FROM) | BIT(EPOCH)};
@@ -190,8 +192,8 @@ struct field_sets chat_item_sets(enum field_kind kind)
                                        position,
                                    BIT(TIMESTAMP)};
     default:
-        return (struct field_sets){BIT(TYPE) | position,
-                                   BIT(TYPE) | BIT(USER) | BIT(TARGET) | BIT(BODY) | ALWAYS | position};
+        return (struct field_sets){BIT(TYPE) | position, BIT(TYPE) | BIT(USER) | BIT(TARGET) | BIT(BODY) |
+                                                             BIT(MAJORITY) | ALWAYS | position};
     }
 }
 

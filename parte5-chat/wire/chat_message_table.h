@@ -62,7 +62,6 @@ enum field_kind {
     X(COUNTED, "counted", FIELD_FLAG, counted, 0, 0)                                                         \
     X(WHOLE, "whole", FIELD_FLAG, whole, 0, 0)                                                               \
     X(CHANGES, "changes", FIELD_CHANGES, changes, 0, REPLICATION_CHANGES_MAX)                                \
-    X(STORES_IDLE, "stores_idle", FIELD_FLAG, stores_idle, 0, 0)                                             \
     X(IDLE_EPOCH, "idle_epoch", FIELD_NUMBER, idle_epoch, 0, EPOCH_MAX)                                      \
     X(IDLE_SEQ, "idle_seq", FIELD_NUMBER, idle_seq, 0, INT64_MAX)                                            \
     X(IDLE_SET, "idle_set", FIELD_NUMBER, idle_set, 0, INT64_MAX)                                            \
@@ -73,7 +72,8 @@ enum field_kind {
     X(BLOCKED, "blocked", FIELD_FLAG, blocked, 0, 0)                                                         \
     X(TYPE, "type", FIELD_TYPE, type, 0, 0)                                                                  \
     X(TARGET, "target", FIELD_NAME, target, 0, 0)                                                            \
-    X(BODY, "body", FIELD_TEXT, body, 0, CHAT_BODY_MAX)
+    X(BODY, "body", FIELD_TEXT, body, 0, CHAT_BODY_MAX)                                                      \
+    X(MAJORITY, "majority", FIELD_FLAG, majority, 0, 0)
 
 #define MOMENT_MAX INT64_C(253402300799999) /* milliseconds since 1970: the end of the year 9999 */
 

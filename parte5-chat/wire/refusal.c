@@ -21,6 +21,7 @@ static const struct reason rejections[] = {
     {"message: %s bytes, at most %s are allowed", N_("the message has %s bytes; the limit is %s")},
     {"password: %s bytes, at most %s are allowed", N_("the password has %s bytes; the limit is %s")},
     {"%s bytes long, at most %s are allowed", N_("the request has %s bytes; the limit is %s")},
+    {CHAT_REUSED_ID, N_("a different write has used the id of this request")},
     {CHAT_PASSWORD_NEEDED, N_("this chat requires a password")},
     {CHAT_WRONG_PASSWORD, N_("wrong user or password")},
     {CHAT_THROTTLED "%s s", N_("too many wrong passwords: try again in %s s")},

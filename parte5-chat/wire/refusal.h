@@ -22,8 +22,8 @@ bool refusal_is_temporary(const struct chat_message *answer);
  * already. */
 void refusal_set_outcome(struct chat_message *answer, bool attempted);
 
-/* Returns true if the refused write may still take effect. Without `outcome` (earlier servers), the reason
- * decides. */
+/* Returns true if the refused write may still take effect. A third-party server may send no `outcome`;
+ * the reason then decides. */
 bool refusal_is_possibly_done(const struct chat_message *answer);
 
 #endif

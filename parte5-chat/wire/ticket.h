@@ -12,9 +12,9 @@
 #define TICKET_TAG "ticket"
 
 enum ticket_mark {
-    TICKET_UNREAD,  /* as the broker sends it, and as a third-party server or an earlier version returns it */
-    TICKET_BACKUP,  /* a backup has read it; that says nothing about the primary */
-    TICKET_PRIMARY, /* the primary has read it, and so recognises repetitions */
+    TICKET_UNREAD,    /* as the broker sends it, and as a third-party server returns it */
+    TICKET_BACKUP,    /* a backup has read it; that says nothing about the primary */
+    TICKET_PRIMARY,   /* the primary has read it, and so recognises repetitions */
     TICKET_ROLL_CALL, /* unread, and the broker wants only the mark (roll_call.h) */
 };
 

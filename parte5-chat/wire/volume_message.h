@@ -4,7 +4,7 @@
  *     "/volume "       from a server: the question. From the proxy: it knows no volume.
  *
  * No publication has this topic, because names contain no slash. A server sends messages only to a proxy that
- * has subscribed to exactly this topic: proxies before 1.2.0 would forward them to clients. */
+ * has subscribed to exactly this topic: a third-party proxy would forward them to clients. */
 #ifndef ORDEM_VOLUME_MESSAGE_H
 #define ORDEM_VOLUME_MESSAGE_H
 

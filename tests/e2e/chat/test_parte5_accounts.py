@@ -162,6 +162,45 @@ def test_a_request_needs_the_token_of_its_user():
         assert texts(client.ask("history", channel="geral", token=bia)) == ["as ana"]
 
 
+def test_a_private_message_reaches_only_its_receiver():
+    with (
+        chat_with_passwords() as chat,
+        chat.client() as client,
+        chat.subscriber("") as stranger,
+        Prompt(chat, hints=True, REQUEST_TIMEOUT_MS="5000") as bia,
+    ):
+        ana = register_and_log_in(client, "ana")
+        register_and_log_in(client, "bia")
+        bia.expect(f"login bia {PASSWORD}", "OK")
+        sent = []
+
+        def next_publication():  # the subscription may not have arrived yet
+            sent.append(f"only for bia {len(sent)}")
+            assert client.ask("message", src="ana", dst="bia", message=sent[-1], token=ana)["status"] == "OK"
+            frames = stranger.socket.recv_multipart() if stranger.socket.poll(200) else None
+            return frames if frames and frames[0] != b"servers" else None
+
+        topic, body = wait_until(next_publication, "a publication")
+        notice = msgpack.unpackb(body)
+        assert (topic, notice["service"]) == (b"bia", "private_notice"), notice
+        assert set(notice["data"]) == {"dst", "timestamp", "clock"}, notice
+        wait_until(lambda: bia.shown == ["OK"] + [f"[bia] ana: {text}" for text in sent], lambda: bia.shown)
+
+
+def test_a_repeated_registration_needs_the_same_password():
+    with chat_with_passwords(1, **PATIENT_BROKER) as chat, chat.client(LIMIT * 1000) as client:
+        first = {"user": "ana", "password": PASSWORD, "request_id": str(uuid.uuid4())}
+        for _ in range(2):
+            assert client.ask("register", **first)["status"] == "sucesso"
+        for service, data in (
+            ("register", first | {"password": "another"}),
+            ("register", first | {"user": "bia"}),
+            ("login", first),
+        ):
+            assert "a different write has used this id" in reason(client.ask(service, **data)), data
+        assert [change["type"] for change in chat.data(1)] == ["reign", "register"]
+
+
 def test_a_wrong_user_and_a_wrong_password_get_one_answer_and_guesses_are_slowed_down():
     with chat_with_passwords(1, **PATIENT_BROKER) as chat, chat.client(LIMIT * 1000) as client:
         register_and_log_in(client, "ana")

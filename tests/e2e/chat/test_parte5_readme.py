@@ -338,7 +338,7 @@ def test_the_tables_of_messages_are_those_of_the_program():
         cells = table[service] + [set()]
         if service.startswith("replicate_"):
             cells, required = [cells[0] - common], required - common
-        if service in ("publication", "private_message", "servers"):
+        if service in ("publication", "private_message", "private_notice", "servers"):
             cells = cells[1:]  # the first cell names the topic
 
         assert cells[0] == required | with_question_marks(optional), (service, cells, required, optional)

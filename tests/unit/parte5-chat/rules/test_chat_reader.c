@@ -17,7 +17,7 @@ static struct world {
     struct change_list all;   /* every post; its `clock` is its index here */
     struct change_list log;   /* the channel's posts at the primary */
     struct change_list other; /* those at a stale backup, or at a second primary */
-    bool is_old;              /* the servers are those of version 1.8.0 */
+    bool is_old;              /* the servers name no place at a join, and no previous post */
     size_t page_max;
 
     struct reader reader;
@@ -317,6 +317,19 @@ static void one_request_checks_all_topics_of_an_idle_chat(void **state)
     assert_shows_the_last(1);
 }
 
+static void a_notice_causes_a_fetch_at_once(void **state)
+{
+    (void)state;
+    world.topic = join("sala");
+    wait_for_check();
+    post_many(1);
+    assert_false(serve_page(&world.log));
+    reader_hear_notice(world.topic);
+    while (serve_page(&world.log)) {
+    }
+    assert_shows_the_last(1);
+}
+
 static void after_a_refusal_posts_are_shown_despite_a_gap_but_only_once(void **state)
 {
     struct reader_output out = {0};
@@ -343,5 +356,5 @@ UNIT_MAIN(TEST(each_post_is_shown_once_and_in_order_beside_a_stale_backup),
           TEST(skipped_posts_are_counted_and_never_appear_later),
           TEST(a_fetch_of_too_many_pages_ends_and_says_so), TEST(a_full_hold_back_queue_loses_no_post),
           TEST(publications_without_a_gap_need_no_request),
-          TEST(one_request_checks_all_topics_of_an_idle_chat),
+          TEST(one_request_checks_all_topics_of_an_idle_chat), TEST(a_notice_causes_a_fetch_at_once),
           TEST(after_a_refusal_posts_are_shown_despite_a_gap_but_only_once))
