@@ -36,8 +36,6 @@ def patched(patch):
     """Returns the text of the part's short.c after the patch."""
     part, level = task_of(patch)
     path = Path(head_of(part)[0]).relative_to(ROOT)
-    if patch in RELEASED:
-        path = path.parents[1] / path.name  # where that release had it
     original = Path(ROOT, path).read_text()
     patches = [model_of(part, level), patch] if patch.read_text().startswith("After the model") else [patch]
     with scratch_folder() as folder:
