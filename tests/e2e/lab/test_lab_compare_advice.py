@@ -112,6 +112,12 @@ def test_a_client_of_paxos_may_have_a_log_or_none():
     assert status == 0 and "PROMPT_LOG_FILE" not in out, out
 
 
+def test_a_pipe_has_room_for_the_advice_on_send_lines_below_a_violation():
+    script = "a start; b start; a deliver m1; a deliver m2; b deliver m2; b deliver m1; a stop; b stop"
+    status, out, _ = lab("compare", "-", input=log(script).encode())
+    assert status == 1 and "PROMPT_LOG_FILE" in out, out
+
+
 def test_two_commands_with_one_id_get_the_usual_causes():
     with scratch_folder() as folder:
         write_logs(folder, more=[{"value": 7}])

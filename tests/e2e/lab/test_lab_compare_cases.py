@@ -288,6 +288,87 @@ def test_clients_whose_logs_compose_merged_are_ordered_by_time():
     assert outcome(f'{read}"w1"') == "unknown", "the write's lines may still come"
 
 
+def test_an_unknown_status_leads_to_no_tick():
+    write = 'w invoke w1; w complete w1 status="OK"'
+    read = 'r invoke r1 command_type="GET"; r complete r1 status="ok" value="w1"'
+
+    def reads(ending, before=f"{write}; {read}"):
+        script = f'{before}; r invoke r2 command_type="GET"; r complete r2 {ending}'
+        return judge(text=log(script))["linearizable_reads"]
+
+    for ending, named in (
+        ('status="ErrNoKey" value=null', '"ErrNoKey"'),
+        ("status=404 value=null", '"404"'),
+        ("value=null", "without a status"),
+        ('status="\\u001b[2J"', "[2J"),
+    ):
+        for verdict in reads(ending), reads(ending, before=write):
+            assert verdict["outcome"] == "unknown" and named in verdict["finding"], verdict
+            assert "\x1b" not in verdict["finding"]
+    for ending in 'status="Unknown"', 'status="error"', 'status="ok" value="w1"':
+        assert reads(ending)["outcome"] == "holds", ending
+    assert reads('status="ok" value=null')["outcome"] == "violated"
+    unclear_write = 'w invoke w2; w complete w2 status="done"'
+    assert reads('status="ok" value=null', f"{write}; {unclear_write}")["outcome"] == "violated"
+
+
+def test_a_write_with_an_unknown_status_may_be_owed():
+    def delivery(end):
+        first = 'a start; b start; w invoke w1; a deliver w1; b deliver w1; w complete w1 status="ok"'
+        return judge(text=log(f"{first}; w invoke w2; {end}; a stop; b stop"))["delivery"]
+
+    assert '"done"' in delivery('w complete w2 status="done"')["finding"]
+    assert delivery('w complete w2 status="ok"')["outcome"] == "violated"
+    assert delivery('w complete w2 status="unknown"')["outcome"] == "holds"
+    assert delivery('a deliver w2; b deliver w2; w complete w2 status="done"')["outcome"] == "holds"
+
+
+def test_a_refused_set_is_named_if_its_value_is_read():
+    def finding(value):
+        read = f'r invoke r1 command_type="GET"; r complete r1 status="ok" value="{value}"'
+        found = judge(text=log(f'w invoke w1; w complete w1 status="error"; {read}'))
+        return found["linearizable_reads"]["finding"]
+
+    assert """w's SET x="w1" was refused""" in finding("w1")
+    assert "no log has a SET of that value" in finding("other")
+
+
+def log_of_many_clients(count):
+    """Each client writes a value, and reads it. Two nodes deliver all writes, and b swaps the last two."""
+    lines = [(node, "start", {}) for node in "ab"]
+    writes = []
+    for number in range(count + 1):
+        client = f"client{min(number, count - 1)}"
+        write = {"message_uuid": f"set{number}", "sender_id": client, "key": "x", "value": number}
+        write["command_type"] = "SET"
+        read = write | {"message_uuid": f"get{number}", "command_type": "GET"}
+        for command in write, read:
+            lines += [(client, "invoke", command), (client, "complete", command | {"status": "ok"})]
+        writes.append(write)
+    lines += [("a", "deliver", write) for write in writes]
+    lines += [("b", "deliver", write) for write in writes[:-2] + writes[:-3:-1]]
+    lines += [(node, "stop", {}) for node in "ab"]
+    return "".join(
+        json.dumps({"ts": 1700000000 + number / 1000, "node": node, "event": event} | fields) + "\n"
+        for number, (node, event, fields) in enumerate(lines)
+    )
+
+
+# No sanitizer: it reserves more addresses than the limit allows
+def test_memory_does_not_grow_with_clients_times_commands():
+    """A number for each client and each command would take 800 MB."""
+    limited = ["sh", "-c", 'ulimit -v 400000 && exec "$@"', "-", program("lab")]
+    with tempfile.TemporaryDirectory() as folder:
+        path = os.path.join(folder, "all.jsonl")
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(log_of_many_clients(10000))
+        found = subprocess.run([*limited, "compare", "--json", path], capture_output=True, check=False)
+        verdicts = json.loads(found.stdout)["verdicts"]
+        assert verdicts["linearizable_reads"]["outcome"] == "holds", verdicts
+        assert verdicts["causal_order"]["story"].startswith("client9999 had "), verdicts
+        subprocess.run([*limited, "report", path, "--out", f"{path}.html"], capture_output=True, check=True)
+
+
 def test_clients_may_repeat_commands_in_another_order_after_a_crash():
     swapped = "b deliver a2; b deliver a1"
     # The first attempts arrived.

@@ -375,6 +375,19 @@ def test_sends_that_match_a_delivery_are_judged():
     assert "never delivered proc2 1" in found["delivery"]["story"], found
 
 
+def test_a_loss_that_the_deliveries_prove_stays_a_violation_if_no_delivery_matches_a_send():
+    def delivery(*applied_at_proc2):
+        first = ["10:00:01.1 sends 1", "10:00:02.1 sends 2"]
+        applied = [f"10:00:03.{number} applies {number} from 1" for number in (1, 2)]
+        logs = {"proc1": first + applied, "proc2": [applied[number - 1] for number in applied_at_proc2]}
+        logs = {name: ["10:00:00.0 start", *lines, "10:00:30.0 stop"] for name, lines in logs.items()}
+        pattern = rf"{COUNTED}|(?<time>\S+) (?:(?<start>start)|(?<stop>stop))"
+        return judge_logs(logs, "--lines", pattern)["delivery"]
+
+    assert delivery(1)["finding"] == "1 of 4 deliveries is missing"
+    assert "no delivery matches a send" in delivery(1, 2)["finding"]
+
+
 def test_an_altered_command_stays_a_violation_if_no_delivery_matches_a_send():
     logs = {"a": ["applies 1: x=1", "sends 2: x=2"], "b": ["applies 1: x=7"]}
     pattern = r"(?:(?<send>sends)|applies) (?<uuid>\w+): (?<key>\w+)=(?<value>.*)"
