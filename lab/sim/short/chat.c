@@ -221,6 +221,8 @@ static bool try_step(struct cluster_step step)
 
     if (step.kind == DO_POST && may_post) {
         clients_post(client);
+    } else if (step.kind == DO_POST_AGAIN && clients_can_post_again()) {
+        clients_post_again(REPEAT_FIRST);
     } else if (step.kind == DO_RECEIVE && oldest_for(server) < world.packet_count) {
         receive(oldest_for(server));
     } else if (step.kind == DO_WAIT) {
@@ -291,10 +293,13 @@ static void read_history(const char *channel)
     }
 }
 
-/* A server that recognizes a repeated request by its text, and not by its id, loses this post. */
+/* A server that recognizes a repeated request by its text, and not by its id, loses this post. The first post
+ * may be older than a restart, and a server may compare a request only with the last one. */
 static void post_same_text(void)
 {
-    const char *channel = clients_post_again();
+    const uint64_t salt = 20; /* saved runs depend on it */
+    bool takes_first = random_mix(world.run->seed, salt) % 2 == 0;
+    const char *channel = clients_post_again(takes_first ? REPEAT_FIRST : REPEAT_LAST);
 
     await_answers();
     pass_time(1000 * MS, NULL);
@@ -319,7 +324,7 @@ static void end_calmly(void)
         clients_post(0);
         await_answers();
     }
-    if (!recorder.failed && condition_holds(CONDITION_SAME_TEXT) && clients_can_post(0)) {
+    if (!recorder.failed && condition_holds(CONDITION_SAME_TEXT) && clients_can_post_again()) {
         post_same_text();
     }
 }

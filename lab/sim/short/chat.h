@@ -18,6 +18,7 @@ enum {
     DO_SCHEDULE_KILL, /* the same, within the next step; `message` is the event's `dies_at` */
     DO_CUT,           /* the server `to` is cut off */
     DO_HEAL,          /* the dead servers start again, and the cut ends */
+    DO_POST_AGAIN,    /* the user of the first post types its text again */
 };
 
 /* ---- chat.c ---- */
@@ -47,8 +48,12 @@ bool clients_can_post(unsigned client);
 void clients_post(unsigned client);
 void clients_ask_for_history(const char *channel);
 
-/* The user of the first or of the last post types its text again. Returns its channel. No post may follow. */
-const char *clients_post_again(void);
+/* One post of a run may repeat a text, once all requests have their answers. */
+bool clients_can_post_again(void);
+
+/* The user of the first or of the last post types its text again. Returns its channel. */
+enum repeated_post { REPEAT_FIRST, REPEAT_LAST };
+const char *clients_post_again(enum repeated_post which);
 
 /* Returns the time at which a client asks again, or NO_TIMER if all have their answers. */
 uint64_t clients_next_asking_us(void);

@@ -82,6 +82,11 @@ void chat_choose(void)
     const size_t episode_steps_max = 40;
 
     chance = (struct random){world.run->seed};
+    if (condition_holds(CONDITION_SAME_TEXT) && below(2) == 0) { /* then it precedes the faults */
+        take_whole_posts(1);
+        chat_take((struct cluster_step){DO_POST_AGAIN});
+        chat_take((struct cluster_step){DO_AWAIT});
+    }
     for (unsigned i = 1 + below(3); i > 0 && world.run->count + episode_steps_max < CLUSTER_STEPS; i--) {
         take_episode();
     }

@@ -30,6 +30,7 @@ static struct chat {
     struct client clients[CLIENTS];
     struct post posts[POSTS_MAX]; /* the text of posts[0] is A */
     unsigned post_count;
+    unsigned second_post;  /* the one that repeats a text; 0 until it is typed */
     uint32_t acknowledged; /* a bit for each post */
     unsigned last_asked;   /* the broker gives each request to the next server */
 } chat;
@@ -82,10 +83,8 @@ static unsigned post_in(const cJSON *item, uint32_t listed)
     if (post >= chat.post_count || is_second(post) || strcmp(text, conditions_text(post)) != 0) {
         return chat.post_count;
     }
-    unsigned last = chat.post_count - 1; /* no other post repeats a text */
-
-    if ((listed & 1U << post) != 0 && chat.posts[last].original == post) {
-        post = last;
+    if ((listed & 1U << post) != 0 && chat.second_post > 0 && chat.posts[chat.second_post].original == post) {
+        post = chat.second_post;
     }
     bool has_its_user = strcmp(content_string(item, "user"), client_names[chat.posts[post].client]) == 0;
     return has_its_user ? post : chat.post_count;
@@ -290,12 +289,16 @@ void clients_post(unsigned client)
     type_post(client, chat.post_count);
 }
 
-/* The first post may be older than a restart, and a server may compare a request only with the last one. */
-const char *clients_post_again(void)
+bool clients_can_post_again(void)
 {
-    bool takes_first = random_mix(world.run->seed, POSTS_MAX) % 2 == 0;
-    unsigned original = takes_first ? 0 : chat.post_count - 1;
+    return chat.post_count > 0 && chat.second_post == 0 && next_client() == CLIENTS && clients_can_post(0);
+}
 
+const char *clients_post_again(enum repeated_post which)
+{
+    unsigned original = which == REPEAT_FIRST ? 0 : chat.post_count - 1;
+
+    chat.second_post = chat.post_count;
     type_post(chat.posts[original].client, original);
     return channel_of(original);
 }

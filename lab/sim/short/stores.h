@@ -5,7 +5,8 @@
 
 #include "lab/sim/short/world.h"
 
-#define SETS_MAX 24 /* each has a letter as its value */
+#define SETS_MAX   24   /* each has a letter as its value */
+#define SECOND_SET 1001 /* the `message` of the DO_SET that repeats the text of the first delivered SET */
 
 /* The kinds of a struct cluster_step. Its `to` is the process that takes it. */
 enum {
@@ -20,6 +21,10 @@ enum {
 
 /* Takes a step, and appends it to the run. An impossible step does nothing. */
 void stores_take(struct cluster_step step);
+
+/* True if SECOND_SET is possible now. It needs a later SET that has overwritten the first one at each node.
+ * Its loss then leaves a wrong value. */
+bool stores_can_repeat_text(void);
 
 /* Returns the step in which a packet arrives. */
 struct cluster_step stores_arrival_of(size_t packet);
