@@ -21,7 +21,6 @@
 #define RULE_PATIENCE_VARIABLE  "RULE_PATIENCE_MS" /* overrides the time-out for each answer */
 #define RULE_ALARM_VARIABLE     "ORDEM_RULE_ALARM" /* seconds after which a rule that hangs prints its line */
 #define RULE_SIMULATED_VARIABLE "ORDEM_RULE_SIMULATED" /* if set, a host makes the rule repeatable */
-#define RULE_WATCHED_VARIABLE   "ORDEM_RULE_WATCHED"   /* if set, the lab kills a node that hangs */
 #define RULE_PATIENCE_MS        5000
 #define RULE_PROGRAM_LATE       124 /* the exit status after a time-out, as in timeout(1) */
 #define RULE_PROGRAM_RENEW      75  /* the exit status of a host that asks for a new process */

@@ -111,6 +111,17 @@ def test_a_later_answer_may_also_wait_for_a_processor_in_a_simulation():
         assert status == 0 and Path(folder, "ended").exists(), out
 
 
+def long_a_real_node_lets_its_program_wait_for_a_processor():
+    with tempfile.TemporaryDirectory() as folder:
+        starve = STARVED_START.format(folder=folder, core=min(os.sched_getaffinity(0)), rule="true")
+        waits = f"if not os.path.exists('{folder}/started'): os.system({starve!r})"
+        receive = f"{waits}\n        return [ordem.deliver(message)]"
+        program = write_program(folder, "import os" + MULTIPUB.format(receive))
+        run = "run parte1 --ops 18 --rate 1 --expect delivery".split()
+        status, out, err = lab(*run, "--program", program, "--out", f"{folder}/out", RULE_PATIENCE_MS="1000")
+        assert status == 0 and Path(folder, "ended").exists(), out + err
+
+
 def long_real_nodes_that_share_a_processor_report_an_endless_loop():
     loops = "while read -r event; do case $event in *submit*) while :; do :; done;; esac; echo []; done"
     with tempfile.TemporaryDirectory() as folder:
