@@ -52,7 +52,7 @@ struct message post_copy(struct message post)
 void post_print(struct message post)
 {
     cJSON *text = cJSON_CreateString(post.text);
-    char *quoted = cJSON_PrintUnformatted(text);
+    char *quoted = json_with_escapes(text);
 
     printf("#%d [%s] %s: %s\n", post.seq, post.channel, post.user, quoted);
     free(quoted);
@@ -131,6 +131,7 @@ static struct message decode_data(const cJSON *data)
 {
     const char *text = command_string(data, "message");
     const char *description = command_string(data, "description");
+    const char *reason = description[0] != '\0' ? description : text; /* a client prints it as it is */
     const cJSON *extra = cJSON_GetObjectItemCaseSensitive(data, "extra");
     struct message message = {.clock = read_number(data, "clock", CLOCK_MAX),
                               .request_id = command_string(data, "request_id"),
@@ -142,7 +143,7 @@ static struct message decode_data(const cJSON *data)
                               .limit = (int)read_number(data, "limit", NUMBER_MAX),
                               .before = (int)read_number(data, "before", NUMBER_MAX),
                               .status = command_string(data, "status"),
-                              .reason = description[0] != '\0' ? description : text,
+                              .reason = string_has_control(reason) ? "?" : reason,
                               .outcome = command_string(data, "outcome")};
 
     for (int i = 0; i < EXTRA_MAX; i++) {
@@ -158,14 +159,9 @@ static bool is_name_or_empty(const char *name)
     size_t length = strlen(name);
     bool is_reserved = strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "servers") == 0;
     bool has_outer_space = length > 0 && (name[0] == ' ' || name[length - 1] == ' ');
+    bool has_bad_character = string_has_control(name) || strpbrk(name, "/\\") != NULL;
 
-    for (const unsigned char *c = (const unsigned char *)name; *c != '\0'; c++) {
-        bool is_control = *c < ' ' || *c == 0x7F || (c[0] == 0xC2 && c[1] < 0xA0); /* also U+0080 to U+009F */
-        if (is_control || *c == '/' || *c == '\\') {
-            return false;
-        }
-    }
-    return length <= NAME_BYTES_MAX && !is_reserved && !has_outer_space;
+    return length <= NAME_BYTES_MAX && !has_bad_character && !is_reserved && !has_outer_space;
 }
 
 static const char *name_rule(void)

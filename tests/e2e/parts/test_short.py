@@ -469,7 +469,10 @@ def test_a_bad_message_is_ignored():
     good = COMMAND
     bad = [b"", b"{", b"[1]", b"null", b"[" * 60000, json.dumps(good).encode().replace(b"x", b"\xff")]
     bad += [json.dumps({name: good[name] for name in good if name != lacking}).encode() for lacking in good]
-    bad += [json.dumps(good | change).encode() for change in ({"key": 1}, {"sender_id": "\x1b[2J"})]
+    bad += [
+        json.dumps(good | change).encode()
+        for change in ({"key": 1}, {"key": "\x9b2J"}, {"sender_id": "\x1b[2J"})
+    ]
     controls = [{"control": "x"}, *({"control": kind, "sender_id": "bia"} for kind in ("", 1, "\x1b[2J"))]
     bad += [json.dumps(each).encode() for each in controls]
     with Group("parte1") as group:
@@ -478,6 +481,19 @@ def test_a_bad_message_is_ignored():
         ana.wait_for_events("deliver")
         assert ana.get("x") == [1] and len(ana.events("deliver")) == 1
         assert ana.screen().count("A message was ignored") == len(bad), ana.screen()
+
+
+def test_a_value_shows_its_control_characters_as_escapes():
+    value = "a\x1b\x7f\x80\x9b2J\x9f\xa0é"
+    with Group("parte1") as group:
+        ana = group.short("ana")
+        group.send_datagrams(json.dumps(COMMAND | {"value": {value: value}}).encode())
+        ana.wait_for_events("deliver")
+        assert ana.get("x") == {value: value} == ana.events("deliver")[0]["value"]
+        ana.type("PRINT")
+        ana.wait_for_text('{"x":')
+        for text in ana.screen(), ana.log.read_text():
+            assert r"\u009b2J" in text and not re.search("[\x1b\x7f-\x9f]", text), text
 
 
 def test_a_bad_start_names_its_cause():
