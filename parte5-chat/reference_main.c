@@ -414,7 +414,7 @@ int reference_main(void)
     reference_init(&reference.rule, (uint64_t)timeout_ms, clock_monotonic_ms());
     reference.rule.demotes = demotes;
     snprintf(reference.path, sizeof reference.path, "%.480s/ranks.txt", folder);
-    process_require(process, directory_make(folder, "DATA_DIR", &error), &error);
+    process_require(process, directory_make_private(folder, "DATA_DIR", &error), &error);
     process_require(process, read_ranks(&reference, &error), &error);
     process_require(process, rank_members(&reference, &error), &error);
     bad_network_open(&reference.network, process, NAME_OF_REFERENCE);

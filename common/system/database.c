@@ -55,7 +55,7 @@ int database_open(struct database *database, const char *folder, const char *fil
     char path[4096 + 32];
 
     snprintf(path, sizeof path, "%s/%s", folder, file);
-    if (directory_make(folder, "DATA_DIR", error) != 0 || check_lost(path, error) != 0) {
+    if (directory_make_private(folder, "DATA_DIR", error) != 0 || check_lost(path, error) != 0) {
         return ERROR_FILE;
     }
     int status = sqlite3_open(path, &database->sqlite);

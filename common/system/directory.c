@@ -16,7 +16,7 @@
 #define COPIED_FILE_MAX  (1024 * 1024)
 #define OPEN_FOLDERS_MAX 16 /* descriptors that nftw may use */
 
-int directory_make(const char *path, const char *setting, struct error *error)
+static int make_with_parents(const char *path, mode_t mode, const char *setting, struct error *error)
 {
     char part[PATH_MAX];
 
@@ -27,15 +27,26 @@ int directory_make(const char *path, const char *setting, struct error *error)
     for (size_t end = root;; end++) {
         end += strcspn(path + end, "/");
         part[end] = '\0';
-        if (mkdir(part, 0777) != 0 && errno != EEXIST) {
+        bool is_last = path[end + strspn(path + end, "/")] == '\0';
+        if (mkdir(part, is_last ? mode : 0777) != 0 && errno != EEXIST) {
             return error_set_errno(error, ERROR_FILE, errno,
                                    "cannot create the folder %.200s (choose another with %s)", part, setting);
         }
-        if (path[end] == '\0') {
+        if (is_last) {
             return 0;
         }
         part[end] = '/';
     }
+}
+
+int directory_make(const char *path, const char *setting, struct error *error)
+{
+    return make_with_parents(path, 0777, setting, error);
+}
+
+int directory_make_private(const char *path, const char *setting, struct error *error)
+{
+    return make_with_parents(path, 0700, setting, error);
 }
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)

@@ -11,6 +11,9 @@ struct log;
 /* As mkdir -p. ERROR_FILE names the folder and the `setting` that selects it. */
 int directory_make(const char *path, const char *setting, struct error *error);
 
+/* The same, but only its owner may enter the last folder. A folder that exists keeps its permissions. */
+int directory_make_private(const char *path, const char *setting, struct error *error);
+
 /* As rm -rf. ERROR_FILE. */
 int directory_remove(const char *path, struct error *error);
 

@@ -161,7 +161,7 @@ int lock_file_open(struct lock_file *file, const char *folder, const char *id,
         return error_set(error, ERROR_CONFIG, "DATA_DIR is longer than %d bytes", STORE_PATH_MAX - 1);
     }
     if (id == NULL) {
-        int code = directory_make(folder, "DATA_DIR", error);
+        int code = directory_make_private(folder, "DATA_DIR", error);
         if (code != 0) {
             return code;
         }

@@ -55,7 +55,7 @@ static int add_disk(struct members_change *change, struct text folder, uint32_t 
         return error_set(error, ERROR_FILE,
                          "%.200s does not exist: --from must name the folders of old members", path);
     }
-    if (directory_make(file->folder, "--to", error) != 0) {
+    if (directory_make_private(file->folder, "--to", error) != 0) {
         return error->code;
     }
     if (stat(file->folder, &file->status) != 0) {

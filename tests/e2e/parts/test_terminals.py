@@ -18,7 +18,7 @@ def test_a_server_names_its_client_when_a_line_is_typed():
         settings = {"NODE_ID": "1", "DATA_DIR": folder, "AMQP_URL": f"amqp://{nowhere}", "PROPOSERS": nowhere}
         settings |= dict.fromkeys(("RPC_PORT", "PORT", "CLIENTS_PORT", "SERVERS_PORT"), "0")
         for part, role, client in (
-            ("parte2", "node", r"client --target 127\.0\.0\.1:[1-9]\d*"),
+            ("parte2", "node", r"client --target localhost:[1-9]\d*"),
             ("paxos", "acceptor", f"client --target {nowhere}"),
             ("parte5", "broker", "client"),
         ):

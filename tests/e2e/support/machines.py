@@ -47,7 +47,7 @@ class Machine(contextlib.ExitStack):
         inside = ["nsenter", "-n", "-t", str(self.pid), *command]
         return subprocess.run(inside, input=input, text=True, check=True, stdout=subprocess.PIPE).stdout
 
-    def start(self, line, terminal=None, **settings):
+    def start(self, line, terminal=None, errors=subprocess.DEVNULL, **settings):
         """Starts a command line. The process's .log is the path of its log."""
         log = str(self.folder / f"{uuid.uuid4()}.jsonl")
         clean = environment_without("AMQP_", "BIND_HOST", "MULTICAST_", "NODE_ID", "ROLE", "RPC_")
@@ -58,7 +58,7 @@ class Machine(contextlib.ExitStack):
                 env=clean | {"LOG_FILE": log} | settings,
                 stdin=terminal or subprocess.PIPE,
                 stdout=subprocess.PIPE,
-                stderr=terminal or subprocess.DEVNULL,
+                stderr=terminal or errors,
                 text=True,
             )
         )
