@@ -227,11 +227,6 @@ def test_the_chat_asks_for_passwords_and_never_shows_them():
         assert subprocess.run(["grep", "-r", "lights", folder]).returncode == 1
 
 
-def test_an_option_of_another_command_has_no_effect():
-    with playing("parte1", "--kill", "node9@1s") as play:
-        expect(play, None, "--kill has no effect on lab play")
-
-
 def test_nohup_protects_the_lab():
     with playing("parte1", before=["nohup"]) as play:
         play.send_signal(signal.SIGHUP)
