@@ -142,6 +142,20 @@ def test_a_cut_that_makes_two_primaries_is_shown():
         assert status == 1 and json.loads(out)["verdicts"] == verdicts
 
 
+def long_a_short_partition_needs_no_timeouts_of_the_user():
+    def description(run):
+        return json.loads(Path(run.folder, "run.json").read_text(encoding="utf-8"))
+
+    partition = "parte5 --partition primary@500ms-2500ms --ops 180".split()
+    with Run(*partition, QUORUM="none") as run:
+        assert run.outcomes()["one_primary"] == "violated", run.judgement["verdicts"]
+        assert description(run)["heartbeat_timeout_ms"] == 500
+        status, out, _ = lab("run", "--again", run.folder, "--out", f"{run.folder}/again", QUORUM="none")
+        assert status == 1 and "HEARTBEAT_TIMEOUT_MS=500" in out, out
+    with Run(*partition, QUORUM="none", HEARTBEAT_TIMEOUT_MS="20000") as run:
+        assert "one_primary" not in run.outcomes() and "heartbeat_timeout_ms" not in description(run)
+
+
 def test_a_process_that_only_forwards_messages_cannot_be_cut_off():
     for part, target, named in (
         ("parte5", "broker", "broker"),

@@ -108,18 +108,32 @@ def long_each_mistake_is_found():
     assert missed == [], missed
 
 
-def long_no_set_is_typed_again_at_a_level_at_which_no_set_follows():
+def story_of_edit(part, level, old, new):
+    """Returns the finding about a model with one edit."""
+    model = patched(model_of(part, level))
+    assert model.count(old) == 1
+    Path(file_clone(), f"build/try-{part}-short-own.found/{level}.steps").unlink(missing_ok=True)
+    with scratch_folder() as folder:
+        source = Path(folder, "short.c")
+        source.write_text(model.replace(old, new))
+        status, out, err = try_in_clone(part, "--rule", str(source), "--level", level, "--json")
+    assert status == 1, out + err
+    return json.loads(out)["guarantees"][level]["story"]
+
+
+def long_a_set_is_typed_again_at_the_levels_at_which_no_set_follows():
     numbering = 'command_set_number(command, "seq", ++last_seq);'
     check = """static char seen[256];
         if (seen[(unsigned char)command_string(command, "value")[0]]++ > 0) { return; }"""
-    model = patched(model_of("parte3", "catch-up"))
-    assert model.count(numbering) == 1
-    with scratch_folder() as folder:
-        source = Path(folder, "short.c")
-        source.write_text(model.replace(numbering, check + numbering))
-        for level, expected in (("catch-up", 0), ("order", 1)):
-            status, out, err = try_in_clone("parte3", "--rule", str(source), "--level", level, TRY_RUNS="400")
-            assert status == expected, out + err
+    for level in "catch-up", "both":
+        assert "the second SET" in story_of_edit("parte3", level, numbering, check + numbering)
+
+
+def long_a_post_is_typed_again_before_a_restart():
+    loading = "if (record != NULL) {"
+    is_repeat = 'last_seq > 0 && !strcmp(posts[last_seq].text, command_string(record, "text"))'
+    story = story_of_edit("parte5", "restart", loading, f"if (record != NULL && !({is_repeat})) {{")
+    assert "The second post A was acknowledged" in story, story
 
 
 def long_the_pictures_of_two_usual_mistakes_fit_a_projector_with_all_their_fields():
