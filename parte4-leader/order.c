@@ -11,8 +11,8 @@
  *
  * To break it: in order_submit, leave the line with ACTION_RECORD out. A leader that is killed alone recovers
  * from its followers. If all nodes are killed, acknowledged updates are lost and their numbers are reused:
- * `make parte4 && build/lab run parte4 --kill leader@1s --kill node2@1s --kill node3@1s --restart-after 500ms
- * --rate 50` finds it. */
+ * `make parte4 && build/lab run parte4 --kill leader@1s --kill node2@1s --kill node3@1s --restart-after
+ * 500ms` finds it. */
 #include "order.h"
 
 #include "common/invariant.h"
