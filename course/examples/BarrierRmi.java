@@ -1,10 +1,13 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.rmi.NotBoundException;
 import java.rmi.Remote;
 import java.rmi.RemoteException;
 import java.rmi.registry.LocateRegistry;
 import java.rmi.registry.Registry;
+import java.rmi.server.RMIServerSocketFactory;
 import java.rmi.server.UnicastRemoteObject;
 import java.util.HashSet;
 import java.util.Set;
@@ -41,8 +44,11 @@ public class BarrierRmi implements Barrier {
 
     public static void main(String[] arguments) throws Exception {
         System.setProperty("java.rmi.server.hostname", "127.0.0.1");
-        Remote stub = UnicastRemoteObject.exportObject(SELF, 0);
-        LocateRegistry.createRegistry(Integer.parseInt(System.getenv("PORT"))).rebind("node", stub);
+        // Without this factory, RMI would accept calls from every machine of the network.
+        RMIServerSocketFactory loopback = port -> new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
+        Remote stub = UnicastRemoteObject.exportObject(SELF, 0, null, loopback);
+        int ownPort = Integer.parseInt(System.getenv("PORT"));
+        LocateRegistry.createRegistry(ownPort, null, loopback).rebind("node", stub);
 
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in));
         while (requests.readLine() != null) { // the only request is {"type": "arrive"}

@@ -3,6 +3,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.HashSet;
@@ -25,7 +26,8 @@ public class BarrierTcp {
     }
 
     public static void main(String[] arguments) throws IOException {
-        ServerSocket server = new ServerSocket(Integer.parseInt(System.getenv("PORT")));
+        int port = Integer.parseInt(System.getenv("PORT"));
+        ServerSocket server = new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
         new Thread(() -> receive(server)).start();
 
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in));

@@ -11,6 +11,31 @@
 #define FIRST_PORT 7001 /* of node1; the ports differ, so that the nodes can also share a machine */
 #define HOST_MAX   253
 
+static bool is_loopback(struct text host)
+{
+    return text_is(host, "localhost") || text_skip(&host, "127.");
+}
+
+/* Returns the address on which a node listens: all addresses if --peers names another machine, and else its
+ * own loopback address. */
+static struct text choose_bind_host(const char *list, int node)
+{
+    struct text own = {0};
+    int count = 0;
+
+    for (struct text rest = text_of(list); rest.length > 0; count++) {
+        struct text address = text_trim(text_take(&rest, ','));
+        struct text host = text_take(&address, ':');
+        if (!is_loopback(host)) {
+            return text_of("0.0.0.0");
+        }
+        if (count == node) {
+            own = host;
+        }
+    }
+    return own;
+}
+
 /* Turns "HOST,HOST:PORT" into the value of PEERS. Returns the number of nodes, or 0. */
 static int write_peers(struct buffer *out, const char *list)
 {
@@ -79,12 +104,16 @@ int by_hand_run(const struct real_setup *setup, const char *folder)
     const struct solution *solution = setup->solutions[node];
     const struct exercise_level *level = conditions_choose_level(&(struct conditions){size}, setup->exercise);
     const char *given = getenv("GIVEN") != NULL ? getenv("GIVEN") : real_given(level, node, 0)->string;
+    const char *wanted_host = getenv("BIND_HOST");
+    bool has_host = wanted_host != NULL && wanted_host[0] != '\0';
+    struct text host = has_host ? text_of(wanted_host) : choose_bind_host(options->peers, node);
 
     print_requests(level, node, size);
     int status = system_hand_over(&(struct subprocess){
         .arguments = solution->command.items,
-        .environment = LIST_OF(STRING_OF("NODE_ID=%s", node_name(node)), peers_variable, "PORT", "ORDEM_LAB",
-                               PATH_OF("DATA_DIR=%s/%s.data", folder, node_name(node)),
+        .environment = LIST_OF(STRING_OF("NODE_ID=%s", node_name(node)), peers_variable,
+                               STRING_OF("BIND_HOST=%.*s", text_precision(host, 64), host.bytes), "PORT",
+                               "ORDEM_LAB", PATH_OF("DATA_DIR=%s/%s.data", folder, node_name(node)),
                                PATH_OF("GIVEN=%s", given), "PYTHONHASHSEED=0", "PYTHONUTF8=1",
                                words_are_portuguese() ? "LANGUAGE=pt_BR" : "LANGUAGE=en"),
         .folder = solution->folder,

@@ -1,5 +1,6 @@
 /* Runs one node of a solution for real: with sockets, timers and a disk.
  *
+ *     export BIND_HOST=0.0.0.0  # without it, only this computer can connect
  *     NODE_ID=node1 PEERS=node1=10.0.0.1:7001,node2=10.0.0.2:7001 node ordem_real.js raft.js
  *
  * The node listens on one TCP port, and opens one connection to each peer. A message is one line of JSON:
@@ -32,7 +33,14 @@ if (IN_LAB) {
     process.stdout._handle.setBlocking(true); // a line must be out before the next action, in case of a kill
 }
 
-function show(line) {
+/** A terminal would obey the control characters in a peer's message. */
+function escapeControls(text) {
+    const escape = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+    return text.replace(/(?![\t\n])\p{Cc}/gu, escape);
+}
+
+function show(text) {
+    const line = IN_LAB ? text : escapeControls(text);
     process.stdout.write(PROMPT ? `\r${line.padEnd(PROMPT.length)}\n${PROMPT}` : `${line}\n`);
 }
 
@@ -115,7 +123,22 @@ class Link {
 
 // ---- Receiving ----
 
-function listen(port, node, onListening) {
+/** Returns the address to listen on. `ownHost` is this node's address in PEERS. */
+function chooseHost(ownHost) {
+    if (IN_LAB) {
+        return "127.0.0.1";
+    }
+    const host = (process.env.BIND_HOST || "localhost").replace("localhost", "127.0.0.1");
+    if (host !== "0.0.0.0" && host !== ownHost.replace("localhost", "127.0.0.1")) {
+        giveUp(
+            `this node has the address ${ownHost}, but would listen only on ${host}: set BIND_HOST=0.0.0.0`,
+            `este nó tem o endereço ${ownHost}, mas só escutaria em ${host}: defina BIND_HOST=0.0.0.0`
+        );
+    }
+    return host;
+}
+
+function listen(host, port, node, onListening) {
     const server = net.createServer((connection) => readMessages(connection, node));
     server.on("error", (error) =>
         giveUp(
@@ -123,7 +146,7 @@ function listen(port, node, onListening) {
             `não é possível escutar na porta ${port}: ${error.code}. Este nó já está em execução?`
         )
     );
-    server.listen(port, IN_LAB ? "127.0.0.1" : "0.0.0.0", onListening);
+    server.listen(port, host, onListening);
 }
 
 /** TCP carries bytes, not messages. The end of a line marks the end of a message. */
@@ -358,10 +381,11 @@ function main() {
         giveUp(`usage: ${usage}`, `uso: ${usage}`);
     }
     const port = Number(PORT) || links.get(NODE_ID).port;
+    const host = chooseHost(links.get(NODE_ID).host);
     const disk = new Disk(DATA_DIR || `${NODE_ID}.data`);
     const node = new RealNode(process.argv[2], links, disk, given);
     process.on("unhandledRejection", (error) => node.host.fail(error)); // a promise of the solution
-    listen(port, node, () => {
+    listen(host, port, node, () => {
         say(
             `${NODE_ID} listens on port ${port}, as process ${process.pid}`,
             `${NODE_ID} escuta na porta ${port}, como processo ${process.pid}`

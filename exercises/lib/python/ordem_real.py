@@ -1,5 +1,6 @@
 """Runs one node of a solution for real: with sockets, timers and a disk.
 
+    export BIND_HOST=0.0.0.0  # without it, only this computer can connect
     NODE_ID=node1 PEERS=node1=10.0.0.1:7001,node2=10.0.0.2:7001 python3 ordem_real.py raft.py
 
 The node listens on one TCP port, and opens one connection to each peer. A message is one line of JSON:
@@ -13,6 +14,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import select
 import socket
 import sys
@@ -46,6 +48,8 @@ may_start = Event()
 
 
 def show(line: str) -> None:
+    if not IN_LAB:  # a terminal would obey the control characters in a peer's message
+        line = re.sub(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]", lambda found: f"\\u{ord(found[0]):04x}", line)
     screen.write(f"\r{line:{len(PROMPT)}}\n{PROMPT}" if PROMPT else f"{line}\n")
     screen.flush()
 
@@ -137,9 +141,22 @@ class Link:
 # ---- Receiving ----
 
 
-def listen(port: int) -> socket.socket:
+def choose_host(own_host: str) -> str:
+    """Returns the address to listen on. `own_host` is this node's address in PEERS."""
+    if IN_LAB:
+        return "127.0.0.1"
+    host = (os.environ.get("BIND_HOST") or "localhost").replace("localhost", "127.0.0.1")
+    if host not in ("0.0.0.0", own_host.replace("localhost", "127.0.0.1")):
+        give_up(
+            f"this node has the address {own_host}, but would listen only on {host}: set BIND_HOST=0.0.0.0",
+            f"este nó tem o endereço {own_host}, mas só escutaria em {host}: defina BIND_HOST=0.0.0.0",
+        )
+    return host
+
+
+def listen(host: str, port: int) -> socket.socket:
     try:
-        return socket.create_server(("127.0.0.1" if IN_LAB else "0.0.0.0", port))
+        return socket.create_server((host, port))
     except OSError as error:
         give_up(
             f"cannot listen on port {port}: {error.strerror}. Is this node running already?",
@@ -327,11 +344,12 @@ def main() -> None:
     try:
         (file,), links = sys.argv[1:], read_peers()
         port = int(os.environ.get("PORT") or links[NODE_ID].port)
+        host = choose_host(links[NODE_ID].host)
         given = json.loads(os.environ.get("GIVEN") or "{}")
     except (ValueError, LookupError):
         usage = "NODE_ID=node1 PEERS=node1=HOST:PORT,node2=HOST:PORT python3 ordem_real.py FILE"
         give_up(f"usage: {usage}", f"uso: {usage}")
-    in_background(accept_connections, listen(port), links)
+    in_background(accept_connections, listen(host, port), links)
     say(
         f"{NODE_ID} listens on port {port}, as process {os.getpid()}",
         f"{NODE_ID} escuta na porta {port}, como processo {os.getpid()}",

@@ -137,6 +137,29 @@ def long_each_language_explains_a_silent_peer_a_busy_port_and_a_wrong_request():
             shutil.rmtree(machine.folder / "runs")
 
 
+def long_each_language_stays_on_loopback_with_local_peers_and_shows_no_control_character():
+    with classroom((11,)) as (machine,):
+        for source in [*FILES, "c/raft.c"]:
+            laptop = Laptop(machine, source, 0)
+            far_line = laptop.line
+            laptop.line = re.sub(r'".*"', "localhost,127.0.0.1,127.0.0.2", far_line)
+            laptop.start()
+            wait_until(lambda: laptop.shows("waiting for all nodes"), source)
+            listeners = [line.split()[3] for line in machine.execute("ss", "-Hltn").splitlines()]
+            assert listeners in (["127.0.0.1:7001"], ["[::ffff:127.0.0.1]:7001"]), (source, listeners)
+
+            laptop.type("")
+            message = '{"from":"node2","body":{"type":"a\x9b2Jb"}}\n'.encode()
+            peer = f"import socket; socket.create_connection(('127.0.0.1', 7001)).sendall({message!r})"
+            machine.execute(sys.executable, "-c", peer)
+            wait_until(lambda: laptop.shows(r'<- node2 {"type":"a\u009b2Jb"}'), laptop.screen.read_text)
+            laptop.stop(laptop.process)
+            shutil.rmtree(machine.folder / "runs")
+
+            laptop.line = f"env BIND_HOST=127.0.0.1 {far_line}"
+            assert laptop.start().process.wait(LIMIT) == 1 and laptop.shows("set BIND_HOST=0.0.0.0"), source
+
+
 def long_each_language_shows_accents_as_they_were_typed():
     with classroom((11,)) as (machine,):
         for source in ("gossip.py", "java/Eventual.java", "javascript/store.js", "c/store.c"):

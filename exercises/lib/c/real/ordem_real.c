@@ -2,6 +2,7 @@
  *
  *     cc -o ordem-real real/ordem_real.c ordem_json.c
  *     cc -o solution -I . PATH/raft.c ordem*.c -lm
+ *     export BIND_HOST=0.0.0.0  # without it, only this computer can connect
  *     NODE_ID=node1 PEERS=node1=10.0.0.1:7001,node2=10.0.0.2:7001 ./ordem-real ./solution
  *
  * The node listens on one TCP port, and opens one connection to each peer. A message is one line of JSON:
@@ -88,12 +89,32 @@ __attribute__((format(printf, 2, 3))) static char *append(char *text, const char
     return whole;
 }
 
+/* A terminal would obey the control characters in a peer's message. U+0080 to U+009F are C2 80 to C2 9F. */
+static void print_escaping_controls(const char *text)
+{
+    for (const unsigned char *c = (const unsigned char *)text; *c != '\0'; c++) {
+        if (c[0] == 0xC2 && c[1] >= 0x80 && c[1] < 0xA0) {
+            printf("\\u%04x", *++c);
+        } else if ((*c < ' ' && *c != '\t' && *c != '\n') || *c == 0x7F) {
+            printf("\\u%04x", *c);
+        } else {
+            putchar(*c);
+        }
+    }
+}
+
 __attribute__((format(printf, 1, 0))) static void show_list(const char *format, va_list arguments)
 {
     if (has_prompt) {
         printf("\r%*s\r", (int)strlen(node_id) + 2, "");
     }
-    vprintf(format, arguments);
+    char *line;
+    if (in_lab) {
+        vprintf(format, arguments);
+    } else if (vasprintf(&line, format, arguments) >= 0) {
+        print_escaping_controls(line);
+        free(line);
+    }
     printf(has_prompt ? "\n%s> " : "\n", node_id);
     fflush(stdout);
 }
@@ -491,12 +512,34 @@ static void accept_connection(int server)
     close(connection);
 }
 
-static int listen_on(const char *port)
+static const char *as_address(const char *host)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(atoi(port))};
+    return strcmp(host, "localhost") == 0 ? "127.0.0.1" : host;
+}
+
+/* Returns the address to listen on. `own_host` is this node's address in PEERS. */
+static struct in_addr choose_host(const char *own_host)
+{
+    const char *host = as_address(setting("BIND_HOST", "localhost"));
+    struct in_addr address = {htonl(INADDR_LOOPBACK)};
+
+    if (in_lab) {
+        return address;
+    }
+    bool is_reached = strcmp(host, "0.0.0.0") == 0 || strcmp(host, as_address(own_host)) == 0;
+    if (!is_reached || inet_pton(AF_INET, host, &address) != 1) {
+        ordem_fail("this node has the address %s, but would listen only on %s: set BIND_HOST=0.0.0.0",
+                   "este nó tem o endereço %s, mas só escutaria em %s: defina BIND_HOST=0.0.0.0", own_host,
+                   host);
+    }
+    return address;
+}
+
+static int listen_on(struct in_addr host, const char *port)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(atoi(port)), .sin_addr = host};
     int server = socket(AF_INET, SOCK_STREAM, 0), on = 1;
 
-    address.sin_addr.s_addr = htonl(in_lab ? INADDR_LOOPBACK : INADDR_ANY);
     setsockopt(server, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on); /* a restarted node gets its port at once */
     if (bind(server, (struct sockaddr *)&address, sizeof address) != 0 || listen(server, SOMAXCONN) != 0) {
         ordem_fail("cannot listen on port %s: %s. Is this node running already?",
@@ -572,10 +615,10 @@ static void serve_once(int server)
     }
 }
 
-/* Returns this node's port, or NULL if PEERS is wrong. */
-static const char *read_peers(void)
+/* Returns this node's link, or NULL if PEERS is wrong. */
+static const struct link *read_peers(void)
 {
-    const char *own_port = NULL;
+    const struct link *own = NULL;
     char *rest = append(NULL, "%s", setting("PEERS", ""));
     for (char *peer; (peer = strsep(&rest, ",")); link_count++) {
         struct link *link = &links[link_count];
@@ -589,9 +632,9 @@ static const char *read_peers(void)
             return NULL;
         }
         link->socket = -1;
-        own_port = strcmp(link->peer, node_id) == 0 ? link->port : own_port;
+        own = strcmp(link->peer, node_id) == 0 ? link : own;
     }
-    return own_port;
+    return own;
 }
 
 static void start_solution(char **command)
@@ -623,15 +666,15 @@ int main(int argc, char **argv)
     /* `lab run` sets this variable to the offset and the rate of the node's clock. The node then prints
      * steps. */
     in_lab = sscanf(setting("ORDEM_LAB", ""), "%lf %lf", &clock_offset_ms, &clock_rate) == 2;
-    const char *own_port = read_peers();
-    if (argc < 2 || !own_port) {
+    const struct link *own = read_peers();
+    if (argc < 2 || !own) {
         ordem_fail("usage: %s", "uso: %s",
                    "NODE_ID=node1 PEERS=node1=HOST:PORT,node2=HOST:PORT ordem-real PROGRAM");
     }
     signal(SIGPIPE, SIG_IGN); /* a write to a dead peer returns an error instead */
     srand48((long)read_clock_ms(CLOCK_REALTIME) * getpid());
     start_solution(argv + 1);
-    int server = listen_on(setting("PORT", own_port));
+    int server = listen_on(choose_host(own->host), setting("PORT", own->port));
     open_disk();
     for (int i = 1; i < MOST_READERS; i++) {
         readers[i].descriptor = -1;

@@ -33,6 +33,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import ordem.Node.Body;
 
 /**
@@ -41,6 +42,7 @@ import ordem.Node.Body;
  * <pre>
  * javac -d library ordem/[A-Z]*.java
  * javac -d classes -cp library Raft.java
+ * export BIND_HOST=0.0.0.0  # without it, only this computer can connect
  * NODE_ID=node1 PEERS=node1=10.0.0.1:7001,node2=10.0.0.2:7001 java -cp library ordem.Real classes Raft.java
  * </pre>
  *
@@ -89,7 +91,15 @@ public final class Real {
         return value == null || value.isEmpty() ? otherwise : value;
     }
 
-    private static void show(String line) {
+    /** A terminal would obey the control characters in a peer's message. */
+    private static String escapeControls(String text) {
+        return Pattern.compile("[\\p{Cc}&&[^\t\n]]")
+                .matcher(text)
+                .replaceAll(found -> String.format("\\\\u%04x", (int) found.group().charAt(0)));
+    }
+
+    private static void show(String text) {
+        String line = IN_LAB ? text : escapeControls(text);
         String erased = PROMPT.isEmpty() ? "" : "\r" + " ".repeat(PROMPT.length()) + "\r";
         screen.print(erased + line + "\n" + PROMPT);
     }
@@ -234,10 +244,25 @@ public final class Real {
 
     // ---- Receiving ----
 
-    private void listen(int port) throws IOException {
+    /** Returns the address to listen on. `ownHost` is this node's address in PEERS. */
+    private static String chooseHost(String ownHost) {
+        if (IN_LAB) {
+            return "127.0.0.1";
+        }
+        String host = setting("BIND_HOST", "localhost").replace("localhost", "127.0.0.1");
+        if (!host.equals("0.0.0.0") && !host.equals(ownHost.replace("localhost", "127.0.0.1"))) {
+            giveUp("this node has the address " + ownHost + ", but would listen only on " + host
+                            + ": set BIND_HOST=0.0.0.0",
+                    "este nó tem o endereço " + ownHost + ", mas só escutaria em " + host
+                            + ": defina BIND_HOST=0.0.0.0");
+        }
+        return host;
+    }
+
+    private void listen(String host, int port) throws IOException {
         ServerSocket server = new ServerSocket();
         try {
-            server.bind(new InetSocketAddress(IN_LAB ? "127.0.0.1" : "0.0.0.0", port));
+            server.bind(new InetSocketAddress(host, port));
         } catch (IOException error) {
             String why = port + ": " + error.getMessage();
             giveUp("cannot listen on port " + why + ". Is this node running already?",
@@ -474,7 +499,7 @@ public final class Real {
             String usage = "NODE_ID=node1 PEERS=node1=HOST:PORT,node2=HOST:PORT java ordem.Real CLASSES FILE";
             giveUp("usage: " + usage, "uso: " + usage);
         }
-        listen(port);
+        listen(chooseHost(links.get(NODE_ID).host), port);
         long process = ProcessHandle.current().pid();
         say(NODE_ID + " listens on port " + port + ", as process " + process,
                 NODE_ID + " escuta na porta " + port + ", como processo " + process);
