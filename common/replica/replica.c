@@ -89,10 +89,12 @@ bool replica_is_repeat(struct replica *replica, const struct message *message)
 
 void replica_log_discard(struct replica *replica, const struct message *message)
 {
-    bool is_applied = recent_find(&replica->applied, message->message_uuid, NULL);
-
-    event_repeat(&replica->shell.log, message);
-    if (!is_applied && recent_has_number(&replica->applied, message->seq)) {
+    if (recent_find(&replica->applied, message->message_uuid, NULL)) {
+        event_repeat(&replica->shell.log, message);
+        return;
+    }
+    event_rule_discard(&replica->shell.log, message);
+    if (recent_has_number(&replica->applied, message->seq)) {
         shell_warn_of_reused_seq(&replica->shell, message->seq);
     }
 }

@@ -50,7 +50,8 @@ static void log_repeat(struct learner_process *learner, const struct client_comm
     if (first == 0 || first == command_json_digest(&learner->reader)) {
         event_repeat(&learner->process.log, &message);
     } else {
-        event_clash(&learner->process.log, &message, command_json_explain_clash(&learner->reader));
+        event_clash(&learner->process.log, &message, "repeated",
+                    command_json_explain_clash(&learner->reader));
     }
 }
 
