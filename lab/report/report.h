@@ -13,6 +13,7 @@ struct report {
     struct history history;
     struct judgement judgement;
     const struct run_options *run; /* the options of the run that wrote the logs; NULL if unknown */
+    const char *short_part;        /* the part of the short Compose group that wrote them, or NULL */
 };
 
 /* Reads the sources into the history, and judges that. Errors: ERROR_FILE. */

@@ -6,6 +6,9 @@
 
 /* ---- report_text.c ---- */
 
+/* Prints the part, the program and the time, unless the lab has only just run them. */
+void report_print_subject(struct page *page);
+
 /* Prints a headline if the service stopped, clients gave up, or a subscriber missed posts. */
 void report_print_outage(struct page *page);
 

@@ -204,6 +204,7 @@ static void print_screen(struct page *page, struct layout layout)
 {
     enum brevity brevity = layout.brevity;
 
+    report_print_subject(page);
     report_print_outage(page);
     bool has_answer = report_print_answer(page);
     if (brevity < OMIT_SUMMARY) {

@@ -4,6 +4,7 @@
 #include "lab/history/sentence.h"
 #include "lab/report/luck.h"
 #include "lab/report/report_parts.h"
+#include "lab/report/subject.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -265,6 +266,15 @@ static void print_counts(struct page *page)
     print_scratch(page);
 }
 
+void report_print_subject(struct page *page)
+{
+    buffer_clear(&page->scratch);
+    buffer_add_string(&page->scratch, "  ");
+    if (page->report->run == NULL && subject_describe(page->report, &page->scratch)) {
+        print_scratch(page);
+    }
+}
+
 void report_print_outage(struct page *page)
 {
     buffer_clear(&page->scratch);
@@ -419,6 +429,7 @@ void report_text(const struct report *report, FILE *out, bool colour)
         print_proofs(&page);
     }
     fputc('\n', out);
+    report_print_subject(&page);
     report_print_outage(&page);
     if (is_terminal) {
         report_print_answer(&page);

@@ -78,6 +78,13 @@ def test_a_kill_and_an_exit_are_not_called_a_crash():
     assert member_runs("exit 3") == (3, "", "")
 
 
+def test_a_signal_in_the_first_moment_reaches_the_program():
+    """The program sends it, so it cannot come any earlier."""
+    for _ in range(20):
+        script = "trap 'exit 7' TERM; kill $PPID; for _ in $(seq 100); do sleep 0.02; done"
+        assert member_runs(script)[0] == 7
+
+
 def test_a_second_member_of_the_same_name_does_not_start():
     with Folder() as folder, member(["sh", "-c", "echo up; exec sleep 600"], folder, "node1"):
         wait_until((folder.path / "node1.txt").read_text, "the first member's start")
@@ -89,18 +96,20 @@ def test_compare_suggests_no_demo_in_a_group_that_has_none():
     with Folder() as folder, Group() as group, short_node(folder, group, "node1"):
         wait_until(lambda: "ready" in (folder.path / "node1.txt").read_text(), "the node's start")
         assert "docker compose run --rm demo" in lab("compare", **folder.settings)[1]
-        status, out, _ = lab("compare", LAB_SHORT="yes", **folder.settings)
+        status, out, _ = lab("compare", LAB_SHORT="parte1", **folder.settings)
     assert status == 2 and "demo" not in out, out
+    assert re.match(r"\s*parte1, short.c, started at [-\d]+ [:\d]+ UTC\n", out), out
 
 
-def test_each_short_yml_gives_its_guide_the_names_of_its_members():
+def test_each_short_folder_gives_its_guide_the_names_of_its_members():
     files = sorted(Path(ROOT).glob("p*/short/docker-compose.yml"))
-    assert len(files) == 4
+    assert len(files) == 6
     for file in files:
         text = file.read_text()
         part, *members = re.search(r"command: guide (.*)", text)[1].replace(" --short", "").split()
-        assert file.parent.name.startswith(part) and members == re.findall(r"NODE_ID: (\w+)", text), file
-        assert re.search(r"MEMBERS: (.*)", text)[1].split(",") == members[-3:], file
+        assert file.parents[1].name.startswith(part) and members == re.findall(r"NODE_ID: (\w+)", text), file
+        if part not in ("paxos", "parte5"):  # their programs know the names
+            assert re.search(r"MEMBERS: (.*)", text)[1].split(",") == members[-3:], file
 
 
 if __name__ == "__main__":
