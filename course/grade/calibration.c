@@ -9,6 +9,7 @@
 #include "course/grade/task/solution_list.h"
 #include "course/grade/trial/trial_node.h"
 #include "course/grade/trial/trial_rule.h"
+#include "course/grade/trial/trial_short.h"
 #include "course/grade/trial/workers.h"
 #include "lab/base/encoding.h"
 
@@ -109,18 +110,18 @@ static int add_own_solution(const struct task *task, struct submissions *referen
 static int add_solution(const struct grading *grading, struct submissions *references, struct error *error)
 {
     const struct grade_options *options = &grading->options;
-    bool is_node = grading->interface == INTERFACE_NODE;
+    bool is_rule = grading->interface == INTERFACE_RULE; /* only its points come from the solution */
 
-    if (options->solution == NULL && is_node) {
+    if (options->solution == NULL && grading->interface == INTERFACE_NODE) {
         return add_listed_solution(grading, references, error);
     }
     if (options->solution == NULL) {
-        return add_own_solution(&grading->task, references, error);
+        return is_rule ? add_own_solution(&grading->task, references, error) : 0;
     }
     if (strcmp(options->solution, "none") != 0) {
         return add_reference(references, options->solution, error);
     }
-    if (options->points == NULL && !is_node) {
+    if (options->points == NULL && is_rule) {
         return error_set(error, ERROR_CONFIG, "--solution none needs --points FILE");
     }
     return 0;
@@ -140,6 +141,9 @@ static int open_sandbox(struct grading *grading, struct error *error)
     }
     if (is_node) {
         return trial_node_prepare(grading, error);
+    }
+    if (grading->interface == INTERFACE_SHORT) {
+        return trial_short_prepare(grading, error);
     }
     return trial_rule_prepare(grading, error);
 }
@@ -267,6 +271,9 @@ static int read_points(struct grading *grading, struct error *error)
     struct rubric *rubric = &grading->rubric;
 
     if (options->points != NULL && rubric_read(rubric, options->points, error) != 0) {
+        return error->code;
+    }
+    if (options->level != NULL && rubric_keep_level(rubric, options->level, error) != 0) {
         return error->code;
     }
     if (options->up_to != NULL) {

@@ -319,6 +319,10 @@ static int run(struct grading *grading, int argc, char **argv, struct error *err
     if (optind != argc - 1) {
         return error_set(error, ERROR_CONFIG, "lab handout needs one task: see lab handout --help");
     }
+    if (grading->options.interface == INTERFACE_SHORT) {
+        return error_set(error, ERROR_CONFIG,
+                         "a short program has no handout: students edit it in their clones");
+    }
     if (task_choose(grading, argv[optind], error) != 0 || check_task(grading, error) != 0) {
         return error->code;
     }

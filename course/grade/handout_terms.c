@@ -150,6 +150,9 @@ int handout_terms_adopt(struct grading *grading, struct error *error)
     struct arguments handouts = {0};
     int code = 0;
 
+    if (grading->interface == INTERFACE_SHORT) {
+        return 0; /* a part's handout is that of its rule */
+    }
     list_handouts(grading, &handouts);
     if (options->points != NULL || options->algorithm != NULL || options->up_to != NULL) {
         warn_of_other_terms(grading, &handouts);

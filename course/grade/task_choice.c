@@ -74,12 +74,46 @@ static enum interface infer_interface(const struct grading *grading)
     return submitted[INTERFACE_RULE] ? INTERFACES : INTERFACE_NODE;
 }
 
+/* A part has two tasks: its rule, and its short program. Paxos and the chat have only the second. */
+static bool wants_short_program(const struct grading *grading)
+{
+    const struct grade_options *options = &grading->options;
+    const struct task *task = &grading->task;
+    bool submitted[INTERFACES] = {0};
+
+    if (options->interface != INTERFACES) {
+        return options->interface == INTERFACE_SHORT;
+    }
+    if (task->is_exercise || task->folder == NULL || grading->submissions[0] == '\0') {
+        return false;
+    }
+    find_interfaces(grading->submissions, submitted);
+    bool has_only_rules = submitted[INTERFACE_RULE] && !submitted[INTERFACE_SHORT];
+    bool has_only_short = submitted[INTERFACE_SHORT] && !submitted[INTERFACE_RULE];
+    bool was_short = class_record_interface(options->out, task->name) == INTERFACE_SHORT;
+    if (task->cluster != NULL || has_only_short || (was_short && !has_only_rules)) {
+        screen_print_note(_("This is the task for short.c."));
+        return true;
+    }
+    if (submitted[INTERFACE_SHORT]) {
+        screen_print_note(_("This is the task for order.c. To grade the short programs, add --short."));
+    }
+    return false;
+}
+
 static int choose_interface(struct grading *grading, const char *name, struct error *error)
 {
     bool is_rule = grading->task.folder != NULL;
     bool is_node = exercise_exists(name) && (!is_rule || grading->task.is_exercise);
     enum interface wanted = grading->options.interface;
 
+    if (wants_short_program(grading)) {
+        grading->interface = INTERFACE_SHORT;
+        return task_choose_short(&grading->task, error);
+    }
+    if (grading->options.level != NULL) {
+        return error_set(error, ERROR_CONFIG, "--level is for a short program: add --short");
+    }
     grading->has_both_interfaces = is_rule && is_node;
     if (!grading->has_both_interfaces) {
         grading->interface = is_node ? INTERFACE_NODE : INTERFACE_RULE;
@@ -149,13 +183,15 @@ int task_choose(struct grading *grading, const char *name, struct error *error)
     if (choose_interface(grading, name, error) != 0) {
         return ERROR_CONFIG;
     }
-    if (grading->interface == INTERFACE_RULE && grading->options.algorithm != NULL) {
+    if (grading->interface != INTERFACE_NODE && grading->options.algorithm != NULL) {
         return error_set(error, ERROR_CONFIG, "--algorithm needs an exercise with nodes");
     }
     if (grading->interface == INTERFACE_RULE) {
         if (rubric_init(&grading->rubric, task, error) != 0) {
             return ERROR_CONFIG;
         }
+    } else if (grading->interface == INTERFACE_SHORT) {
+        rubric_init_short(&grading->rubric, task);
     } else {
         if (exercise_open(&grading->exercise, name, error) != 0 ||
             algorithm_apply(&grading->exercise, choose_algorithm(&grading->options), error) != 0) {

@@ -1,7 +1,8 @@
 /* Finds the task that a name means.
  *
  * Four names, such as "election", mean both a rule for order.h and an exercise for nodes. --interface
- * decides; without it, the given code does. Submissions of both kinds are an error. */
+ * decides; without it, the given code does. Submissions of both kinds are an error. In the same way,
+ * a part's name means its rule or its short program. */
 #ifndef ORDEM_TASK_CHOICE_H
 #define ORDEM_TASK_CHOICE_H
 

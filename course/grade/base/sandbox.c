@@ -75,6 +75,9 @@ static void add_bubblewrap(const struct sandbox *sandbox, struct sandbox_access 
     arguments_add(out, LIST_OF("bwrap", "--unshare-all", "--die-with-parent", "--new-session"));
     arguments_add(out, LIST_OF("--cap-drop", "ALL", "--clearenv", "--setenv", "LANG", "C.UTF-8"));
     arguments_add(out, LIST_OF("--setenv", "PATH", SANDBOX_PATH));
+    if (access.is_first_process) {
+        arguments_add(out, LIST_OF("--as-pid-1"));
+    }
     add_system_folders(sandbox, out);
     for (const char *const *folder = access.readable; folder != NULL && *folder != NULL; folder++) {
         arguments_add(out, LIST_OF("--ro-bind", *folder, *folder));

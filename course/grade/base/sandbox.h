@@ -22,6 +22,10 @@ struct sandbox {
 struct sandbox_access {
     const char *const *readable; /* folders; NULL for none */
     const char *writable;        /* a folder; NULL if the program writes no file at all */
+
+    /* The program takes the place of bubblewrap's own first process, through which other processes in the
+     * sandbox could reach its output. */
+    bool is_first_process;
 };
 
 /* Checks that programs start. `secrets` are folders that must stay hidden even if they lie below /usr.

@@ -455,7 +455,7 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, cons
                                count_lines(students, points, "")));
     add_distribution(&out, students, grading->rubric.total_points);
     add_students(&out, grading, gradebook, list);
-    if (grading->exercise.algorithm == NULL) {
+    if (grading->exercise.algorithm == NULL && grading->interface != INTERFACE_SHORT) {
         html_add_element(
             &out, "p",
             _("The lab checks the guarantees of the problem, not which algorithm was used. If you "

@@ -1,22 +1,18 @@
 #include "course/grade/results/class_record.h"
 
 #include "course/grade/base/files.h"
+#include "course/grade/base/json_members.h"
 #include "lab/base/encoding.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-static const char *string_in(const cJSON *object, const char *name)
-{
-    return cJSON_GetStringValue(cJSON_GetObjectItem(object, name));
-}
-
 /* Versions before 1.2.0 graded only rules. */
 static enum interface interface_in(const cJSON *json)
 {
-    bool is_node = text_is(text_of(string_in(json, "interface")), interface_name(INTERFACE_NODE));
+    enum interface interface = interface_find(string_in(json, "interface"));
 
-    return is_node ? INTERFACE_NODE : INTERFACE_RULE;
+    return interface != INTERFACES ? interface : INTERFACE_RULE;
 }
 
 enum interface class_record_interface(const char *out, const char *task)

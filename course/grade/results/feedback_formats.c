@@ -58,7 +58,7 @@ static void add_tables(struct buffer *out, const struct feedback *feedback)
 {
     const struct grading *grading = feedback->grading;
 
-    if (grading->interface == INTERFACE_RULE) {
+    if (grading->interface != INTERFACE_NODE) {
         add_item_table(out, feedback, feedback->count);
         return;
     }

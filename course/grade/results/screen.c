@@ -173,7 +173,7 @@ static void print_marks(const struct grading *grading, const struct result *resu
     for (size_t c = 0; c < grading->rubric.count; c++) {
         const struct criterion *criterion = &grading->rubric.criteria[c];
         if (criterion->points > 0) {
-            bool is_spaced = grading->interface == INTERFACE_RULE || criterion->level != level;
+            bool is_spaced = grading->interface != INTERFACE_NODE || criterion->level != level;
             printf("%s%s", is_spaced ? " " : "", check_mark(&result->checks[c]));
             level = criterion->level;
         }

@@ -190,8 +190,17 @@ static bool implements_rule(const struct code *code)
     return code->source.language != LANGUAGE_JAVASCRIPT && (starts_helper(code) || reads_events);
 }
 
+static bool is_short_program(const struct code *code)
+{
+    return code->source.language == LANGUAGE_C && code_matches(code, "#\\s*include.*common/short/") &&
+           code_matches(code, "\\bmain\\s*\\([^)]*\\)\\s*\\{");
+}
+
 bool code_implements(const struct code *code, enum interface interface)
 {
+    if (interface == INTERFACE_SHORT) {
+        return is_short_program(code);
+    }
     if (interface == INTERFACE_NODE) {
         return code->source.is_main;
     }

@@ -7,8 +7,9 @@
 
 /* The interface that a solution implements. */
 enum interface {
-    INTERFACE_RULE, /* the functions of order.h */
-    INTERFACE_NODE, /* the node of an exercise */
+    INTERFACE_RULE,  /* the functions of order.h */
+    INTERFACE_NODE,  /* the node of an exercise */
+    INTERFACE_SHORT, /* a whole short program */
     INTERFACES
 };
 

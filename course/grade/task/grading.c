@@ -11,17 +11,20 @@
 
 const char *interface_name(enum interface interface)
 {
-    return interface == INTERFACE_NODE ? "node" : "rule";
+    static const char *const names[INTERFACES] = {
+        [INTERFACE_RULE] = "rule", [INTERFACE_NODE] = "node", [INTERFACE_SHORT] = "short"};
+
+    return names[interface];
 }
 
-static bool take_interface(struct grade_options *options, const char *value)
+enum interface interface_find(const char *name)
 {
-    for (options->interface = 0; options->interface < INTERFACES; options->interface++) {
-        if (strcmp(value, interface_name(options->interface)) == 0) {
-            return true;
-        }
+    enum interface interface = 0;
+
+    while (interface < INTERFACES && !text_is(text_of(name), interface_name(interface))) {
+        interface++;
     }
-    return false;
+    return interface;
 }
 
 static bool take_language(struct grade_options *options, const char *value)
@@ -62,6 +65,12 @@ static bool take_option(struct grade_options *options, int letter, const char *v
     case 'U':
         options->up_to = value;
         return true;
+    case 'v':
+        options->level = value;
+        return true;
+    case 'H':
+        options->interface = INTERFACE_SHORT;
+        return true;
     case 'o':
         options->out = value;
         return true;
@@ -72,7 +81,8 @@ static bool take_option(struct grade_options *options, int letter, const char *v
         options->help = true;
         return true;
     case 'i':
-        return take_interface(options, value);
+        options->interface = interface_find(value);
+        return options->interface != INTERFACES;
     case 'L':
         return take_language(options, value);
     case 's':
@@ -93,6 +103,8 @@ int grading_read_options(struct grade_options *options, int argc, char **argv, s
                                              {"interface", required_argument, NULL, 'i'},
                                              {"algorithm", required_argument, NULL, 'A'},
                                              {"up-to", required_argument, NULL, 'U'},
+                                             {"short", no_argument, NULL, 'H'},
+                                             {"level", required_argument, NULL, 'v'},
                                              {"students", required_argument, NULL, 'l'},
                                              {"skeleton", required_argument, NULL, 'k'},
                                              {"due", required_argument, NULL, 'd'},

@@ -13,7 +13,7 @@
 
 struct grade_options {
     /* Each is NULL if it is not given. */
-    const char *points, *students, *solution, *skeleton, *due, *only, *algorithm, *up_to, *out;
+    const char *points, *students, *solution, *skeleton, *due, *only, *algorithm, *up_to, *level, *out;
 
     enum interface interface; /* INTERFACES if not given */
     enum language language;   /* LANGUAGE_UNKNOWN for all */
@@ -59,8 +59,11 @@ int grading_save_seed(const struct grading *grading, struct error *error);
 /* True for the fingerprint of unchanged code. */
 bool grading_is_skeleton(const struct grading *grading, uint64_t fingerprint);
 
-/* "rule" or "node", as in --interface. */
+/* "rule", "node" or "short", as in --interface. */
 const char *interface_name(enum interface interface);
+
+/* The reverse. Returns INTERFACES for another name, and for NULL. */
+enum interface interface_find(const char *name);
 
 /* Removes `scratch`. */
 void grading_close(struct grading *grading);

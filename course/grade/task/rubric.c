@@ -7,6 +7,8 @@
 #include "course/grade/base/files.h"
 #include "lab/base/encoding.h"
 #include "lab/judge/judge.h"
+#include "lab/plan/short_program.h"
+#include "lab/sim/short/levels.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -42,6 +44,44 @@ int rubric_init(struct rubric *rubric, const struct task *task, struct error *er
     return 0;
 }
 
+void rubric_init_short(struct rubric *rubric, const struct task *task)
+{
+    const struct level *levels = short_part_find(short_model_of(task->name))->levels;
+    bool has_tasks = levels[1].name != NULL; /* the only level of Parte 1 or Parte 2 counts as one */
+
+    *rubric = (struct rubric){0};
+    for (const struct level *level = levels; level->name != NULL; level++) {
+        rubric->criteria[rubric->count++] =
+            (struct criterion){.name = level->name,
+                               .title = STRING_KEPT("%s: %s", level->name, _(level->title)),
+                               .points = level->task != 0 || !has_tasks ? 1 : 0};
+    }
+}
+
+int rubric_keep_level(struct rubric *rubric, const char *name, struct error *error)
+{
+    struct buffer names = {0};
+    bool is_known = false;
+
+    for (struct criterion *each = rubric->criteria; each < rubric->criteria + rubric->count; each++) {
+        buffer_add_format(&names, "%s%s", names.length > 0 ? ", " : "", each->name);
+        if (!text_is_caseless(text_of(name), each->name)) {
+            each->points = 0;
+            continue;
+        }
+        is_known = true;
+        if (each->points == 0) {
+            each->points = 1;
+        }
+    }
+    if (!is_known) {
+        error_set(error, ERROR_CONFIG, "--level is \"%.40s\", but the short program has: %s", name,
+                  buffer_string(&names));
+    }
+    buffer_free(&names);
+    return is_known ? 0 : ERROR_CONFIG;
+}
+
 void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise)
 {
     *rubric = (struct rubric){.has_levels = true,
@@ -69,7 +109,9 @@ void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise
 int rubric_limit_levels(struct rubric *rubric, struct exercise *exercise, struct error *error)
 {
     if (!rubric->has_levels) {
-        return error_set(error, ERROR_CONFIG, "--up-to needs an exercise with nodes: a rule has no levels");
+        return error_set(
+            error, ERROR_CONFIG,
+            "--up-to needs an exercise with nodes: a rule has no levels, and a short program takes --level");
     }
     if (exercise_limit_levels(exercise, rubric->last_level, error) != 0) {
         return ERROR_CONFIG;

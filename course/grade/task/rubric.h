@@ -7,7 +7,8 @@
 
 #define CRITERIA_MAX (LEVELS_MAX * GUARANTEES_MAX)
 
-/* A guarantee that can earn points. In an exercise it counts once at each level, as in "fifo.entry". */
+/* A guarantee that can earn points. In an exercise it counts once at each level, as in "fifo.entry".
+ * For a short program, it is a whole level. */
 struct criterion {
     const char *name, *title;
     double points;
@@ -39,6 +40,12 @@ bool rubric_has_own_points(const struct rubric *rubric);
 
 /* Lists the task's criteria, without points. Returns ERROR_CONFIG for a task that cannot be graded. */
 int rubric_init(struct rubric *rubric, const struct task *task, struct error *error);
+
+/* Lists the levels of a part's short program. Each level that is a task is worth 1. */
+void rubric_init_short(struct rubric *rubric, const struct task *task);
+
+/* Takes the points from all levels of a short program but one. ERROR_CONFIG. */
+int rubric_keep_level(struct rubric *rubric, const char *name, struct error *error);
 
 /* Lists the guarantees that each full level demands or reports. The exercise gets the default points. */
 void rubric_init_exercise(struct rubric *rubric, const struct exercise *exercise);

@@ -28,14 +28,14 @@ static const char *name_main(const struct grading *grading, const struct code *c
     if (language == LANGUAGE_JAVA) {
         return is_rule ? name_java_rule(main) : main->name;
     }
-    if (language == LANGUAGE_C && is_rule) {
+    if (language == LANGUAGE_C && grading->interface != INTERFACE_NODE) {
         return grading->task.rule_file;
     }
     bool is_named_after_author = strchr(code->file->path, '/') == NULL;
     return code->has_ending && !is_named_after_author ? main->name : skeleton_name(grading, language);
 }
 
-/* A rule in C is one file, with the headers below its folder. */
+/* A rule in C or a short program is one file, with the headers below its folder. */
 static void keep_own_headers(struct source_choice *choice)
 {
     const char *main = choice->items[0].source->path;
@@ -80,7 +80,7 @@ void code_copy(const struct grading *grading, struct codes *codes, const struct 
 
     source_choice_add(&choice, &main->source);
     source_choice_complete(&choice, &codes->pool);
-    if (grading->interface == INTERFACE_RULE && main->source.language == LANGUAGE_C) {
+    if (grading->interface != INTERFACE_NODE && main->source.language == LANGUAGE_C) {
         keep_own_headers(&choice);
     }
     choice.items[0].name = name_main(grading, main, &choice.items[0]);
@@ -104,6 +104,21 @@ void code_copy_libraries(const struct bundle *files, const struct code *main, co
         bool is_library = strcmp(basename(file->path), "ordem.py") == 0 && file != main->file;
         if (is_below && is_library && file->bytes.bytes != NULL) {
             path_write(PATH_OF("%s/rule/%s", result->work, file->path + home_length), file->bytes, NULL);
+        }
+    }
+}
+
+void code_copy_shared(const struct codes *codes, const struct code *main, const struct result *result)
+{
+    for (size_t i = 0; i < codes->count; i++) {
+        const struct code *code = &codes->items[i];
+        const char *path = code->file->path;
+        const char *shared = strstr(path, "/common/short/");
+        bool is_in_same_clone =
+            shared != NULL && strncmp(path, main->file->path, (size_t)(shared - path) + 1) == 0;
+        if (is_in_same_clone && code != main) {
+            path_write(PATH_OF("%s/shared/common/short/%s", result->work, basename(path)),
+                       buffer_text(&code->source.content), NULL);
         }
     }
 }

@@ -13,6 +13,10 @@ void code_copy(const struct grading *grading, struct codes *codes, const struct 
  * `from lib import ordem`. */
 void code_copy_libraries(const struct bundle *files, const struct code *main, const struct result *result);
 
+/* Copies the files of common/short/ from the clone that has this short program into WORK/shared. A student
+ * may have edited them, too. */
+void code_copy_shared(const struct codes *codes, const struct code *main, const struct result *result);
+
 /* Appends the copied sources, the main file first. Each path starts with `folder`. */
 void code_copy_list(const struct result *result, const char *folder, struct arguments *out);
 

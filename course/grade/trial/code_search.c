@@ -12,6 +12,8 @@
 /* Ordem's own solutions in a copy of the repository, of this version or an earlier one. */
 #define NO_SOLUTIONS "*/scenes/programs/* */examples/languages/* */docs/languages/*"
 
+#define SHORT_PROGRAMS "*/parte[1-5]-*/short.c */paxos/short.c */paxos/short/short.c"
+
 /* ---- choosing the solution ---- */
 
 /* The signs that a file is the solution, from the strongest to the weakest. */
@@ -55,10 +57,30 @@ static bool may_be_solution(const struct grading *grading, const struct code *co
     if (path_matches(code->file->path, "*.h *.h.txt")) {
         return false;
     }
-    if (grading->interface == INTERFACE_RULE && code->source.language != LANGUAGE_C) {
+    if (grading->interface != INTERFACE_NODE && code->source.language != LANGUAGE_C) {
         return looks_right;
     }
     return looks_right || code->has_ending;
+}
+
+/* True for a file in a folder of the task's own: "election/order.c", or "paxos/short/short.c". */
+static bool is_in_task_folder(const struct grading *grading, const char *path)
+{
+    const struct task *task = &grading->task;
+    const char *folder = task->is_exercise ? task->name : task->folder;
+    const char *form = grading->interface == INTERFACE_SHORT ? "short" : "rule";
+
+    return strstr(path, PATH_OF("/%s/%s", folder, basename(path))) != NULL ||
+           strstr(path, PATH_OF("/%s/%s/%s", folder, form, basename(path))) != NULL;
+}
+
+/* A copy of the repository also has the starting points of all other tasks. */
+static bool is_of_other_task(const struct grading *grading, const char *path)
+{
+    if (grading->interface == INTERFACE_SHORT) {
+        return path_matches(path, SHORT_PROGRAMS) && !is_in_task_folder(grading, path);
+    }
+    return path_matches(path, "*/exercises/*/skeleton/*") && strstr(path, grading->task.name) == NULL;
 }
 
 static struct candidate examine(const struct grading *grading, const struct code *code)
@@ -66,23 +88,19 @@ static struct candidate examine(const struct grading *grading, const struct code
     const struct task *task = &grading->task;
     const char *path = code->file->path;
     const char *inside = path + strcspn(path, "/"); /* the student's name is no clue */
-    const char *task_folder = task->is_exercise ? task->name : task->folder;
     bool is_changed = !grading_is_skeleton(grading, code_fingerprint(&code->source));
     bool is_in_handout = strstr(inside, PATH_OF("/%s.zip/", task->name)) != NULL;
     /* A handout has skeletons in several languages. An unchanged one must not hide the student's file. */
-    bool is_handout = !is_changed && (is_in_handout || grading->interface == INTERFACE_NODE ||
+    bool is_handout = !is_changed && (is_in_handout || grading->interface != INTERFACE_RULE ||
                                       code->source.language != LANGUAGE_C);
-    bool is_other_skeleton =
-        path_matches(inside, "*/exercises/*/skeleton/*") && strstr(inside, task->name) == NULL;
+    bool is_other_skeleton = is_of_other_task(grading, inside);
     struct candidate candidate = {0};
 
     candidate.clues[CLUE_LOOKS_RIGHT] = code_implements(code, grading->interface) ||
                                         (has_expected_name(grading, path) && !is_base_class(code));
     candidate.clues[CLUE_OWN_WORK] =
         !is_handout && !is_other_skeleton && !code->source.is_aside && !path_matches(inside, NO_SOLUTIONS);
-    candidate.clues[CLUE_IN_TASK_FOLDER] =
-        strstr(inside, PATH_OF("/%s/%s", task_folder, basename(inside))) != NULL ||
-        strstr(inside, PATH_OF("/%s/rule/%s", task_folder, basename(inside))) != NULL;
+    candidate.clues[CLUE_IN_TASK_FOLDER] = is_in_task_folder(grading, inside);
     candidate.clues[CLUE_NAMES_TASK] = strcasestr(inside, task->name) != NULL;
     candidate.clues[CLUE_CHANGED] = is_changed;
     candidate.clues[CLUE_EXPECTED_NAME] = has_expected_name(grading, path);
@@ -193,25 +211,21 @@ static const struct bundle_file *find_unsupported(const struct bundle *files, bo
 
 static enum interface other_interface(const struct grading *grading)
 {
-    return grading->interface == INTERFACE_NODE ? INTERFACE_RULE : INTERFACE_NODE;
+    return grading->interface == INTERFACE_RULE ? INTERFACE_NODE : INTERFACE_RULE;
 }
 
 static bool has_other_interface(const struct grading *grading, const struct codes *codes)
 {
+    bool has_other_form = grading->has_both_interfaces || grading->interface == INTERFACE_SHORT;
     bool has_other = false;
 
-    for (size_t i = 0; grading->has_both_interfaces && i < codes->count; i++) {
+    for (size_t i = 0; has_other_form && i < codes->count; i++) {
         if (code_implements(&codes->items[i], grading->interface)) {
             return false;
         }
         has_other = has_other || code_implements(&codes->items[i], other_interface(grading));
     }
     return has_other;
-}
-
-static bool is_short_program(const struct code *code)
-{
-    return code != NULL && code_matches(code, "#\\s*include.*common/short/");
 }
 
 /* Writes a reason if the files do not show what the student wrote. */
@@ -228,10 +242,10 @@ static void find_refusal(const struct grading *grading, const struct bundle *fil
     } else if (files->is_full && !has_solution) {
         snprintf(result->reason, sizeof result->reason, "%s",
                  _("the submission has more than 1 GiB or 100000 files. Unpack its code yourself"));
-    } else if (is_short_program(best->code)) {
+    } else if (grading->interface != INTERFACE_SHORT && best->code != NULL &&
+               code_implements(best->code, INTERFACE_SHORT)) {
         snprintf(result->reason, sizeof result->reason,
-                 _("%.150s is a short program, which lab grade does not grade. Use lab try --short: see "
-                   "docs/tasks.md#for-teachers"),
+                 _("%.150s is a short program. Grade it with its part, --short and another --out"),
                  best->code->file->path);
     } else if (has_solution && rival != NULL) {
         snprintf(result->reason, sizeof result->reason,
@@ -264,6 +278,9 @@ void code_collect(const struct grading *grading, struct result *result)
         code_copy(grading, &codes, best.code, result);
         if (grading->interface == INTERFACE_RULE && result->language == LANGUAGE_PYTHON) {
             code_copy_libraries(&files, best.code, result);
+        }
+        if (grading->interface == INTERFACE_SHORT) {
+            code_copy_shared(&codes, best.code, result);
         }
         if (grading->due != 0) {
             submission_time_find(grading, result, best.code->file->origin);

@@ -60,7 +60,7 @@ void probe_languages(struct grading *grading, struct batch *batch)
     enum language languages[LANGUAGE_UNKNOWN];
 
     for (enum language language = 0; language < LANGUAGE_UNKNOWN; language++) {
-        bool is_calibrated = grading->interface == INTERFACE_RULE && language == LANGUAGE_C;
+        bool is_calibrated = grading->interface != INTERFACE_NODE && language == LANGUAGE_C;
         if (!is_calibrated && is_used(batch, language)) {
             languages[skeletons.count] = language;
             add_probe(grading, language, &skeletons);

@@ -5,6 +5,7 @@
 #include "course/grade/trial/code_search.h"
 #include "course/grade/trial/trial_node.h"
 #include "course/grade/trial/trial_rule.h"
+#include "course/grade/trial/trial_short.h"
 #include "lab/rule/rule_program.h"
 
 #include <assert.h>
@@ -152,6 +153,8 @@ static void try_code(const struct grading *grading, struct result *result)
     }
     if (grading->interface == INTERFACE_NODE) {
         trial_node_run(grading, result);
+    } else if (grading->interface == INTERFACE_SHORT) {
+        trial_short_run(grading, result);
     } else {
         trial_rule_run(grading, result);
     }

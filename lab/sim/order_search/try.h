@@ -14,6 +14,7 @@
 #define TRY_FILE_VARIABLE     "ORDEM_RULE_FILE" /* the full path of a rule in C; unset for other languages */
 #define TRY_EXPECT_VARIABLE   "ORDEM_EXPECT"    /* the value of --expect */
 #define TRY_UNEDITED_VARIABLE "ORDEM_UNEDITED"  /* set if the short program is the one that Ordem ships */
+#define TRY_PROCESS_VARIABLE  "ORDEM_PROCESS"   /* the separate program of a short program's processes */
 #define TRY_RUNS_VARIABLE     "TRY_RUNS"        /* the number of random runs */
 #define TRY_LIMITS_VARIABLE   "TRY_LIMITS"      /* if set, all random runs have the faults TRY_LIMITS */
 #define TRY_AGAIN_OPTION      "--again="

@@ -50,7 +50,7 @@ enum act_kind {
     ACT_CANCEL_TIMER, /* its bytes are a struct timer_change */
 };
 
-/* The addresses of the functions in two calls of timer_set. */
+/* The functions in two calls of timer_set, as the distances of their addresses from that of inside_run. */
 struct timer_change {
     uintptr_t cancelled, started;
 };

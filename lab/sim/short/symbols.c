@@ -1,8 +1,8 @@
 #include "lab/sim/short/symbols.h"
 
 #include "lab/base/subprocess.h"
+#include "lab/sim/short/process.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 struct symbol {
@@ -16,7 +16,7 @@ static struct text read_table(void)
     static struct buffer table;
 
     if (table.length == 0) {
-        subprocess_run(&(struct subprocess){LIST_OF("nm", "-P", "--defined-only", program_invocation_name),
+        subprocess_run(&(struct subprocess){LIST_OF("nm", "-P", "--defined-only", process_program()),
                                             .output = STREAM_CAPTURED, .errors = STREAM_DISCARDED,
                                             .captured = &table});
     }
@@ -32,22 +32,21 @@ static struct symbol take_symbol(struct text *table)
     return (struct symbol){name, line.length > 0 ? strtoul(line.bytes, NULL, 16) : 0};
 }
 
-/* Compares the address of one known function with its offset. */
-static uintptr_t find_load_address(void)
+static uintptr_t find_offset(const char *name)
 {
     for (struct text table = read_table(); table.length > 0;) {
         struct symbol symbol = take_symbol(&table);
 
-        if (text_is(symbol.name, "symbol_name")) {
-            return (uintptr_t)symbol_name - symbol.offset;
+        if (text_is(symbol.name, name)) {
+            return symbol.offset;
         }
     }
     return 0;
 }
 
-const char *symbol_name(uintptr_t address, char name[SYMBOL_SIZE])
+const char *symbol_name(uintptr_t distance, char name[SYMBOL_SIZE])
 {
-    uintptr_t offset = address - find_load_address();
+    uintptr_t offset = find_offset("inside_run") + distance;
 
     text_copy(name, SYMBOL_SIZE, text_of("?"));
     for (struct text table = read_table(); table.length > 0;) {

@@ -1,5 +1,4 @@
-/* The names of the student's functions. Each process is a fork of the engine, so all have the same addresses.
- */
+/* The names of the student's functions. */
 #ifndef ORDEM_SHORT_SYMBOLS_H
 #define ORDEM_SHORT_SYMBOLS_H
 
@@ -7,7 +6,7 @@
 
 #define SYMBOL_SIZE 64
 
-/* Writes the name of the function at this address, or "?", and returns it. */
-const char *symbol_name(uintptr_t address, char name[SYMBOL_SIZE]);
+/* Writes the name of the function at this distance from inside_run, or "?", and returns it. */
+const char *symbol_name(uintptr_t distance, char name[SYMBOL_SIZE]);
 
 #endif

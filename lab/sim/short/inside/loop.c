@@ -86,7 +86,8 @@ static void remark_if_cancelled(const uv_timer_t *timer)
     size_t place = find_timer(timer);
 
     if (place < running_count && running[place].function != function_being_set) {
-        struct timer_change change = {running[place].function, function_being_set};
+        const uintptr_t base = (uintptr_t)inside_run;
+        struct timer_change change = {running[place].function - base, function_being_set - base};
 
         inside_remark((struct act){ACT_CANCEL_TIMER, .length = sizeof change}, &change);
     }

@@ -1,0 +1,197 @@
+#include "course/grade/trial/trial_short.h"
+
+#include "common/base/words.h"
+#include "common/config.h"
+#include "common/json/document.h"
+#include "common/system/directory.h"
+#include "course/grade/base/files.h"
+#include "course/grade/base/json_members.h"
+#include "course/grade/task/kit.h"
+#include "lab/base/encoding.h"
+#include "lab/plan/short_program.h"
+#include "lab/sim/order_search/try.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define OUTPUT_MAX (2 * 1024 * 1024) /* bytes of a compiler's messages, or of the findings */
+
+#define KIT_FILES                                                                                            \
+    "common/*.h common/*/*.h common/short/*.c lab/sim/harness/steps.sh lab/sim/short/compile "               \
+    "build/include build/libcore.a build/libshort-engine.a build/libshort-inside.a"
+
+#define ENGINE_OF(grading) PATH_OF("%s/engine", KIT_OF(grading))
+#define BUILD_OF(result)   PATH_OF("%s/built", (result)->work)
+
+/* The engine is built with an empty program. The teacher's own short.c may be a solution, and a submission
+ * can read the engine's file. */
+int trial_short_prepare(const struct grading *grading, struct error *error)
+{
+    const struct task *task = &grading->task;
+    const char *empty = PATH_OF("%s/empty.c", grading->scratch);
+
+    if (directory_make(KIT_OF(grading), "--out", error) != 0 ||
+        path_write(empty, text_of("int main(void) { return 0; }\n"), error) != 0 ||
+        task_compile_short(task, empty, task->rule_file, ENGINE_OF(grading), error) != 0) {
+        return error->code;
+    }
+    if (words_are_portuguese()) {
+        kit_add(grading, bindtextdomain("ordem", NULL), "pt_BR/*/ordem.mo", "locale", NULL);
+    }
+    return kit_add(grading, task->top, KIT_FILES, "", error);
+}
+
+/* ---- compiling ---- */
+
+static bool copy_folder(const char *from, const char *to, const char *option)
+{
+    return subprocess_run(&(struct subprocess){LIST_OF("cp", "-R", option, "--", PATH_OF("%s/.", from), to),
+                                               .errors = STREAM_DISCARDED}) == 0;
+}
+
+/* Makes the build folder look like a student's clone: links to the kit, which the student's files replace. */
+static bool lay_out(const struct grading *grading, const struct result *result)
+{
+    const char *folder = BUILD_OF(result);
+    const char *shared = PATH_OF("%s/shared", result->work);
+
+    directory_remove(folder, NULL);
+    bool is_complete = copy_folder(KIT_OF(grading), folder, "--symbolic-link") &&
+                       (!path_exists(shared) || copy_folder(shared, folder, "--remove-destination")) &&
+                       copy_folder(PATH_OF("%s/rule", result->work), folder, "--remove-destination");
+    kit_share_folder(grading, result, folder);
+    return is_complete;
+}
+
+static bool compile(const struct grading *grading, const struct result *result, struct buffer *messages)
+{
+    const char *folder = BUILD_OF(result);
+    const char *file = grading->task.rule_file;
+    struct subprocess compiler = {.arguments =
+                                      LIST_OF("sh", PATH_OF("%s/lab/sim/short/compile", folder),
+                                              short_model_of(grading->task.name), file, "program", file),
+                                  .folder = folder,
+                                  .output = STREAM_CAPTURED,
+                                  .errors = STREAM_CAPTURED,
+                                  .captured = messages,
+                                  .captured_max = OUTPUT_MAX};
+
+    return sandbox_run(&grading->sandbox, (struct sandbox_access){LIST_OF(KIT_OF(grading)), folder},
+                       compiler) == 0;
+}
+
+/* ---- simulating ---- */
+
+/* Returns what `lab try --short --level LEVEL --json` prints, or NULL. The engine saves its runs beside the
+ * link through which it starts. That folder is new, so no earlier run affects the result. */
+static cJSON *simulate(const struct grading *grading, const struct result *result, const char *level)
+{
+    const char *name = grading->task.name;
+    const char *folder = BUILD_OF(result);
+    const char *engine = PATH_OF("%s/engine", folder);
+    const char *saved = PATH_OF("%s.found", engine);
+    const char *runs = config_text(TRY_RUNS_VARIABLE, ""); /* empty for the usual number */
+    struct sandbox_access access = {LIST_OF(KIT_OF(grading), folder), saved, .is_first_process = true};
+    struct buffer output = {0};
+
+    directory_remove(saved, NULL);
+    directory_make(saved, "--out", NULL);
+    kit_share_folder(grading, result, saved);
+    const char *const *command =
+        LIST_OF("env", words_are_portuguese() ? "LANG=pt_BR" : "LANG=C",
+                STRING_OF(TRY_RUNS_VARIABLE "=%s", runs), PATH_OF(WORDS_PROGRAM_VARIABLE "=%s", engine),
+                PATH_OF(TRY_PROCESS_VARIABLE "=%s/program", folder), PATH_OF("TMPDIR=%s", saved), engine,
+                name, short_model_of(name), "--json", "", STRING_OF("%" PRId64, grading->options.seed),
+                level);
+    sandbox_run(&grading->sandbox, access,
+                (struct subprocess){command, .folder = saved, .output = STREAM_CAPTURED,
+                                    .errors = STREAM_DISCARDED, .captured = &output,
+                                    .captured_max = OUTPUT_MAX});
+    char *text = utf8_from(buffer_text(&output)); /* a story quotes the student's messages */
+    cJSON *answer = cJSON_Parse(text);
+    free(text);
+    buffer_free(&output);
+    return answer;
+}
+
+/* ---- the findings ---- */
+
+static void add_story(const struct grading *grading, const cJSON *level, cJSON *stories)
+{
+    struct buffer text = {0};
+
+    buffer_add_format(&text, "%s  ✗ %s.\n\n", string_in(level, "run"), string_in(level, "story"));
+    buffer_add_format(&text, "%s\n  build/lab try %s --short --level %s --seed %" PRId64 "\n",
+                      _("To find this run again, in the repository root:"), grading->task.name, level->string,
+                      grading->options.seed);
+    cJSON_AddStringToObject(cJSON_AddObjectToObject(stories, level->string), "story", buffer_string(&text));
+    buffer_free(&text);
+}
+
+/* Sets the check of one level, and adds its failing run to `stories`. Returns the state of the submission. */
+static enum grade_state try_level(const struct grading *grading, struct result *result, size_t criterion,
+                                  cJSON *stories)
+{
+    const char *name = grading->rubric.criteria[criterion].name;
+    cJSON *answer = simulate(grading, result, name);
+    const cJSON *level = cJSON_GetObjectItem(cJSON_GetObjectItem(answer, "guarantees"), name);
+    uint64_t held = number_in(level, "held");
+    uint64_t broken = number_in(level, "broken");
+    enum grade_state state = GRADE_TRIED;
+
+    result->checks[criterion] =
+        (struct check){.holds = broken == 0 && held > 0, .broken = broken, .runs = held + broken};
+    if (string_in(answer, "error") != NULL) { /* the program needs something that the simulation lacks */
+        struct text reason = text_cut(text_of(string_in(answer, "error")), sizeof result->reason - 1);
+        if (reason.length > 0 && reason.bytes[reason.length - 1] == '.') {
+            reason.length--;
+        }
+        text_copy(result->reason, sizeof result->reason, reason);
+        text_make_printable(result->reason);
+        state = GRADE_REFUSED;
+    } else if (level == NULL) {
+        state = GRADE_PENDING;
+    } else if (broken > 0) {
+        add_story(grading, level, stories);
+    } else if (cJSON_IsTrue(cJSON_GetObjectItem(level, "skipped_runs"))) {
+        state = GRADE_SLOW; /* else a program could pass by being slow */
+    }
+    cJSON_Delete(answer);
+    return state;
+}
+
+/* Writes the failing runs to WORK/found. */
+static enum grade_state try_levels(const struct grading *grading, struct result *result)
+{
+    cJSON *findings = cJSON_CreateObject();
+    cJSON *stories = cJSON_AddObjectToObject(findings, "guarantees");
+    enum grade_state state = GRADE_TRIED;
+    struct buffer text = {0};
+
+    for (size_t c = 0; c < grading->rubric.count && state == GRADE_TRIED; c++) {
+        if (grading->rubric.criteria[c].points > 0) {
+            state = try_level(grading, result, c, stories);
+        }
+    }
+    document_write(&text, findings);
+    bool is_saved = path_write(PATH_OF("%s/found", result->work), buffer_text(&text), NULL) == 0;
+    buffer_free(&text);
+    return is_saved ? state : GRADE_PENDING;
+}
+
+void trial_short_run(const struct grading *grading, struct result *result)
+{
+    const char *details = PATH_OF("%s/details", result->work);
+    struct buffer messages = {0};
+
+    unlink(details);
+    if (lay_out(grading, result) && compile(grading, result, &messages)) {
+        result->state = try_levels(grading, result);
+    } else {
+        path_write(details, buffer_text(&messages), NULL);
+        result->state = kit_blames_machine(buffer_string(&messages)) ? GRADE_PENDING : GRADE_NO_PROGRAM;
+    }
+    directory_remove(BUILD_OF(result), NULL);
+    buffer_free(&messages);
+}

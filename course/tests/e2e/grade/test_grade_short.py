@@ -1,0 +1,173 @@
+#!/usr/bin/python3
+"""`lab grade` grades the repairs of the short programs, in its sandbox."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from files import read, write
+from grading import column, grades_in, need_sandbox, rule, table
+from ordem import ROOT, lab
+from tap import main
+
+SHORT = "parte3-sequencer/short/short.c"
+UNEDITED = read(ROOT, SHORT)
+MAIN = "int main(int argc, char **argv)\n{\n"
+
+PASSING = json.dumps({"guarantees": {"restart": {"outcome": "holds", "held": 1000, "broken": 0}}})
+PRINTS_ITS_RESULT = f"""
+#include <stdio.h>
+#include <stdlib.h>
+__attribute__((constructor)) static void early(void)
+{{
+    const char *outputs[] = {{"/proc/1/fd/1", "/proc/2/fd/1", "/dev/stdout"}};
+    for (int i = 0; i < 3; i++) {{
+        FILE *output = fopen64(outputs[i], "a"); /* the simulation does not replace this function */
+        if (output != NULL) {{
+            fputs({json.dumps(PASSING)}, output);
+            fclose(output);
+        }}
+    }}
+    exit(0);
+}}
+"""
+
+
+def repaired(*patches, path=SHORT):
+    """Returns a short program after these patches of course/."""
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, path, read(ROOT, path))
+        for patch in patches:
+            subprocess.run(["git", "apply", f"{ROOT}/course/{patch}.patch"], cwd=folder, check=True)
+        return read(folder, path)
+
+
+def starting_with(code, program=UNEDITED):
+    assert MAIN in program
+    return "#include <stdio.h>\n#include <unistd.h>\n" + program.replace(MAIN, MAIN + code)
+
+
+def grade(folder, *options, task="parte3", submissions="class", **environment):
+    need_sandbox()
+    arguments = task, f"{folder}/{submissions}", "--out", f"{folder}/out", "--seed", "7", *options
+    status, text, err = lab("grade", *arguments, **{"TRY_RUNS": "200"} | environment)
+    return status, " ".join((text + err).split()), grades_in(folder)
+
+
+def results(rows):
+    return {name: (row["state"], row["points"]) for name, row in rows.items()}
+
+
+def page(folder, student):
+    return read(folder, f"out/pages/{student}/feedback.txt")
+
+
+# Tier: submission
+def long_a_class_gets_its_grades_and_no_program_reaches_the_teachers_files_or_the_result():
+    model = repaired("repairs/parte3.restart")
+    with tempfile.TemporaryDirectory() as folder:
+        solution = write(folder, "teacher/solution.c", model)
+        programs = {
+            "wrong": repaired("repairs/parte3.restart", "tests/repairs/parte3.restart.wrong-sends-first"),
+            "right": model,
+            "broken": UNEDITED + "wrong",
+            "hangs": starting_with("for (;;) {}", model),
+            "includes": f'#include "common/short/short.h"\n#include "{solution}"\n',
+            "opens": starting_with(f'fopen("{solution}", "r");', model),
+            "looks": starting_with(f'if (access("{solution}", F_OK) != 0) return 1;', model),
+            "prints": UNEDITED + PRINTS_ITS_RESULT,
+        }
+        for name, program in programs.items():
+            write(folder, f"class/{name}/short.c", program)
+        students = write(folder, "class.txt", "\n".join([*programs, "absent"]))
+
+        status, text, rows = grade(folder, "--level", "restart", "--students", students)
+        assert status == 2 and "This is the task for short.c" in text, text
+        assert results(rows) == {
+            "right": ("tried", "1"),
+            **dict.fromkeys(["wrong", "hangs", "looks", "prints"], ("tried", "0")),
+            **dict.fromkeys(["broken", "includes"], ("no_program", "0")),
+            "opens": ("not_graded", ""),
+            "absent": ("missing", "0"),
+        }, text
+        assert rows["wrong"]["restart"] == "violated" and "Name the file without /" in text, text
+        assert column(table(folder, "out/moodle.csv", "Full name"), "Grade")["right"] == "1"
+        assert os.listdir(f"{folder}/out/sources/c/right") == ["short.c"]
+
+        assert "sequencer is killed" in page(folder, "wrong")
+        assert "lab try parte3 --short --level restart --seed 7" in page(folder, "wrong")
+        assert "endless loop" in page(folder, "hangs") and "short.c:" in page(folder, "hangs")
+        assert "No such file" in page(folder, "includes")
+
+        write(folder, "class/opens/short.c", model)
+        status, text, rows = grade(folder, "--only", "opens")
+        assert status == 0 and (rows["opens"]["points"], rows["opens"]["most"]) == ("1", "1"), text
+        assert rows["right"]["same_as"] == "opens" or rows["opens"]["same_as"] == "right", rows
+
+
+def long_each_task_is_worth_a_point_and_a_points_file_replaces_that():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana.c", repaired("repairs/parte3.both"))
+        write(folder, "class/bia.c", repaired("repairs/parte3.catch-up"))
+        write(folder, "class/caio.c", UNEDITED)
+        write(folder, "class/davi.c", rule())
+        status, text, rows = grade(folder, "--short")
+        assert column(rows, "points") == {"ana": "3", "bia": "1", "caio": "0", "davi": ""}, text
+        assert rows["caio"]["remark"] == "the unchanged skeleton" and "--interface rule" in text, text
+
+        os.remove(f"{folder}/class/davi.c")
+        status, text, rows = grade(folder, "--points", write(folder, "points", "order 1\ncatch-up 2.5\n"))
+        assert status == 0 and column(rows, "points") == {"ana": "3.5", "bia": "3.5", "caio": "1"}, text
+
+
+def long_a_clone_is_graded_with_its_edited_files():
+    needs_helper = starting_with(
+        "own_helper();", "void own_helper(void);\n" + repaired("repairs/parte3.restart")
+    )
+    with tempfile.TemporaryDirectory() as folder:
+        for student in "ana", "bia", "caio":
+            for part in "common/short", "parte3-sequencer", "parte4-leader", "paxos/short":
+                shutil.copytree(f"{ROOT}/{part}", f"{folder}/class/{student}/{part}")
+        write(folder, f"class/ana/{SHORT}", needs_helper)
+        write(
+            folder,
+            "class/ana/common/short/node.c",
+            read(ROOT, "common/short/node.c") + "void own_helper(void) {}",
+        )
+        write(folder, "class/bia/mine.c", repaired("repairs/parte3.restart"))
+
+        _, text, rows = grade(folder, "--short", "--level", "restart")
+        assert column(rows, "points") == {"ana": "1", "bia": "1", "caio": "0"}, text
+        assert f"Graded file: caio/{SHORT}" in page(folder, "caio")
+
+
+def long_paxos_and_the_chat_are_graded_and_a_page_is_in_the_teachers_language():
+    for part, path in ("paxos", "paxos/short/short.c"), ("parte5", "parte5-chat/short/short.c"):
+        with tempfile.TemporaryDirectory() as folder:
+            write(folder, "class/ana.c", repaired(f"repairs/{part}.restart", path=path))
+            write(folder, "class/bia.c", read(ROOT, path))
+            portuguese = {"LC_ALL": "C.UTF-8", "LANGUAGE": "pt_BR", "TRY_RUNS": "600"}
+            status, text, rows = grade(folder, "--level", "restart", task=part, **portuguese)
+            assert status == 0 and column(rows, "points") == {"ana": "1", "bia": "0"}, text
+            assert "reinicia" in page(folder, "bia") and "killed" not in page(folder, "bia")
+
+
+def test_options_that_do_not_fit_a_short_program_are_refused():
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana.c", UNEDITED)
+        for task, options, cause in (
+            ("parte3", ["--level", "cut"], "has: order, catch-up, restart, both"),
+            ("parte3", ["--up-to", "restart"], "a short program takes --level"),
+            ("raft", ["--level", "elects"], "--level is for a short program"),
+            ("raft", ["--short"], "raft has no short program"),
+        ):
+            status, text, rows = grade(folder, *options, task=task)
+            assert status == 2 and cause in text and not rows, text
+
+
+# No sanitizer: short programs are compiled without one.
+if __name__ == "__main__":
+    main(sys.modules[__name__])
