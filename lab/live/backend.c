@@ -115,6 +115,7 @@ void backend_describe(struct backend *backend, cJSON *state)
 {
     cJSON_AddStringToObject(state, "hold", backend->hold);
     document_add(state, "verdict", cJSON_Duplicate(backend->verdict, true));
+    cJSON_AddBoolToObject(state, "settled", backend_is_settled(backend));
     board_describe(&backend->board, state);
     backend->kind->describe(backend, state);
 }

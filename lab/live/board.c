@@ -293,6 +293,7 @@ static void describe_card(const struct board *board, int card, cJSON *object)
     cJSON_AddStringToObject(object, "state", states[board->cards[card].state]);
     cJSON_AddBoolToObject(object, "leads", board->cards[card].leads);
     cJSON_AddBoolToObject(object, "cut", board->cards[card].is_cut_off);
+    cJSON_AddBoolToObject(object, "behind", board->cards[card].is_behind);
     for (enum item_place place = 0; place < PLACE_DECIDED; place++) {
         describe_items(board, card, place, cJSON_AddArrayToObject(object, places[place]));
     }

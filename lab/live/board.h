@@ -69,6 +69,7 @@ struct board_card {
     enum card_state state;
     bool leads;
     bool is_cut_off; /* it is on the side of the partition that `cut` named */
+    bool is_behind;  /* at the latest verdict, it lacked a write that could still reach it */
 
     int64_t polled_at; /* board.changes before the latest round of its status pages */
 
@@ -99,6 +100,8 @@ struct board {
     struct board_card cards[SCENE_MEMBERS_MAX];
     struct board_item *items; /* a list, owned; oldest first */
     struct board_violation violation;
+    bool has_open_write; /* a client still retries a write, or waits for its answer */
+
     int probed;      /* the chat: the server that got the latest probe (users.c) */
     unsigned moment; /* the owner increments it before each action, so that the page can mark its effects */
     int64_t changes; /* counts all changes; a new item takes it as its id */

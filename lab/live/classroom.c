@@ -72,6 +72,24 @@ static void perform_queued(struct session *session)
     }
 }
 
+/* Follows the teacher's commands until one chooses a scene. Saves the page once each has had its effect. */
+static void follow_teacher(struct session *session)
+{
+    struct backend *backend = &session->player.backend;
+    int64_t saved_frames = 0;
+
+    while (session->host.interrupts == 0 && server.next_scene == SERVER_NO_SCENE) {
+        server.is_busy = false;
+        backend_turn(backend);
+        if (server.queued > 0) {
+            perform_queued(session);
+        } else if (saved_frames < session->recording.count && backend_is_settled(backend)) {
+            saved_frames = session->recording.count;
+            session_save_page(session);
+        }
+    }
+}
+
 /* Shows the chosen scene until the teacher chooses another. Failures appear on the page. Returns false if the
  * only scene cannot start. */
 static bool show_scene(struct session *session)
@@ -89,15 +107,10 @@ static bool show_scene(struct session *session)
         session_print_error(&player->backend.notice);
     }
     bool goes_on = has_started || session->scenes.count > 1 || session->host.interrupts > 0;
-    while (goes_on && session->host.interrupts == 0 && server.next_scene == SERVER_NO_SCENE) {
-        server.is_busy = false;
-        backend_turn(&player->backend);
-        if (server.queued > 0) {
-            perform_queued(session);
-        }
+    if (goes_on) {
+        follow_teacher(session);
     }
     if (session->recording.count > 0) { /* the teacher did not just pass through */
-        session_record(session);
         session_save_page(session);
     }
     session_end_scene(session);

@@ -254,6 +254,15 @@ static void add_verdict(struct backend_verdict *out, enum guarantee guarantee, c
     }
 }
 
+static void mark_cards_behind(struct board *board, const struct report *report)
+{
+    for (int card = 0; card < board->scene->card_count; card++) {
+        uint32_t process =
+            names_find(&report->history.process_names, text_of(board->scene->cards[card].name));
+        board->cards[card].is_behind = judgement_is_behind(&report->judgement, process);
+    }
+}
+
 static void judge_logs(struct backend *backend, struct backend_verdict *out)
 {
     const struct part_processes *part = backend->processes;
@@ -266,6 +275,7 @@ static void judge_logs(struct backend *backend, struct backend_verdict *out)
     for (enum guarantee i = report.judgement.first; i < report.judgement.end; i++) {
         add_verdict(out, i, &report.judgement.verdicts[i]);
     }
+    mark_cards_behind(&backend->board, &report);
     struct board_violation violation = board_find_violation(&backend->board, part->has_always_held);
     if (out->names.length == 0 && violation.breach != BREACH_NONE) {
         const char *title = board_explain_violation(&backend->board, &violation, &out->sentence);

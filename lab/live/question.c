@@ -87,11 +87,15 @@ void question_close(struct question *question)
     }
 }
 
-/* True if a message is in transit to the process, or to one that orders its commands. */
+/* True if the store of a process may change without a new request. Its restart may do that, a write that is
+ * under way, or a message to this process or to one that orders its commands. */
 static bool may_change(const struct board *board, int card)
 {
     const struct part_member *cards = board->scene->cards;
 
+    if (board->cards[card].state != CARD_UP || board->cards[card].is_behind || board->has_open_write) {
+        return true;
+    }
     for (int i = 0; i < board->scene->card_count; i++) {
         bool matters = i == card || cards[i].kind != cards[card].kind;
         if (matters && board_find(board, i, PLACE_TRANSIT, NULL) != NULL) {

@@ -42,7 +42,7 @@ bool question_vote(struct question *question, struct text id, struct text voter,
 /* Ends the voting, if it is open. */
 void question_close(struct question *question);
 
-/* Answers a closed question about a key, once no message can change the key's value. */
+/* Answers a closed question about a key, once no write can reach that process. The board must be settled. */
 void question_answer_from_board(struct question *question, const struct board *board);
 
 /* For the page. It never reveals votes or the right answer early. */

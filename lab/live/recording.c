@@ -6,11 +6,13 @@
 
 extern const char live_page_html[], live_page_style[], live_page_script[]; /* page/page.S */
 
-void recording_add(struct recording *recording, struct text state, struct text diagram)
+struct frame *recording_add(struct recording *recording)
 {
-    struct frame *frame = &recording->frames[recording->count % RECORDING_FRAMES_MAX];
+    return &recording->frames[recording->count++ % RECORDING_FRAMES_MAX];
+}
 
-    recording->count++;
+void frame_set(struct frame *frame, struct text state, struct text diagram)
+{
     buffer_clear(&frame->state);
     buffer_add_text(&frame->state, state);
     buffer_clear(&frame->diagram);
@@ -25,12 +27,18 @@ const struct frame *recording_find(const struct recording *recording, int64_t nu
     return exists ? &recording->frames[number % RECORDING_FRAMES_MAX] : NULL;
 }
 
+static void frame_free(struct frame *frame)
+{
+    buffer_free(&frame->state);
+    buffer_free(&frame->diagram);
+}
+
 void recording_free(struct recording *recording)
 {
     for (size_t i = 0; i < RECORDING_FRAMES_MAX; i++) {
-        buffer_free(&recording->frames[i].state);
-        buffer_free(&recording->frames[i].diagram);
+        frame_free(&recording->frames[i]);
     }
+    frame_free(&recording->ending);
     recording->count = 0;
 }
 
@@ -54,8 +62,9 @@ static void add_frames(const struct recording *recording, struct buffer *out)
     const struct frame *previous = NULL;
 
     buffer_add_string(out, "<script type=\"application/json\" id=\"frames\">[");
-    for (int64_t number = 0; number < recording->count; number++) {
-        const struct frame *frame = recording_find(recording, number);
+    for (int64_t number = 0; number <= recording->count; number++) {
+        bool is_ending = number == recording->count;
+        const struct frame *frame = is_ending ? &recording->ending : recording_find(recording, number);
         if (frame == NULL) {
             continue;
         }

@@ -15,9 +15,13 @@ struct frame {
 struct recording {
     struct frame frames[RECORDING_FRAMES_MAX]; /* a ring */
     int64_t count;
+    struct frame ending; /* the saved page shows it after the others */
 };
 
-void recording_add(struct recording *recording, struct text state, struct text diagram);
+/* Adds a frame, which the caller then sets. */
+struct frame *recording_add(struct recording *recording);
+
+void frame_set(struct frame *frame, struct text state, struct text diagram);
 
 /* NULL if there is no frame with that number, counted from 0, or if it is forgotten. */
 const struct frame *recording_find(const struct recording *recording, int64_t number);

@@ -76,6 +76,9 @@ static bool play_to_end(struct session *session)
 
     while (goes_on && player_next_move(player) <= NEXT_STEP) {
         enum next_move move = player_next_move(player);
+        if (player->step != NULL) {
+            session_record(session);
+        }
         goes_on = player_next(player);
         if (move == NEXT_VOTES) { /* the board may have the answer already */
             backend_turn(&player->backend);
@@ -86,7 +89,6 @@ static bool play_to_end(struct session *session)
         if (move == NEXT_STEP) {
             print_step(player);
         }
-        session_record(session);
         goes_on &= session->host.interrupts == 0;
     }
     return goes_on;

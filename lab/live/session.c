@@ -64,13 +64,18 @@ bool session_start_scene(struct session *session, size_t index, void (*on_turn)(
     return player_open(&session->player);
 }
 
-void session_record(struct session *session)
+static void capture_frame(struct player *player, struct frame *frame)
 {
     struct buffer state = {0};
 
-    document_write(&state, player_describe(&session->player));
-    recording_add(&session->recording, buffer_text(&state), buffer_text(&session->player.backend.diagram));
+    document_write(&state, player_describe(player));
+    frame_set(frame, buffer_text(&state), buffer_text(&player->backend.diagram));
     buffer_free(&state);
+}
+
+void session_record(struct session *session)
+{
+    capture_frame(&session->player, recording_add(&session->recording));
 }
 
 /* True if an earlier scene of the list has the same name. */
@@ -87,29 +92,40 @@ static bool repeats_name(const struct session *session)
 }
 
 /* A rehearsal overwrites the page of an earlier one. A class gets a new file, so that no votes are lost. */
-bool session_save_page(struct session *session)
+static void choose_page_path(const struct session *session, char path[PATH_MAX])
 {
     const char *folder =
         session->arguments.save != NULL ? session->arguments.save : session->options.directory;
     struct text name = name_of(session->player.backend.scene);
-    char path[PATH_MAX];
-    struct buffer page = {0};
-    struct error error = {0};
 
     path_format(path, "%s/%.*s.html", folder, (int)name.length, name.bytes);
     if (!session->arguments.plays || repeats_name(session)) {
         choose_new_path(path, folder, name, ".html");
     }
+}
+
+bool session_save_page(struct session *session)
+{
+    bool is_new = session->page_path[0] == '\0';
+    struct buffer page = {0};
+    struct error error = {0};
+
+    if (is_new) {
+        choose_page_path(session, session->page_path);
+    }
+    capture_frame(&session->player, &session->recording.ending);
     recording_write_page(&session->recording, &page);
-    int reason = file_replace(path, buffer_text(&page), 0666);
+    int reason = file_replace(session->page_path, buffer_text(&page), 0666);
     buffer_free(&page);
     if (reason != 0) {
-        error_set_errno(&error, ERROR_FILE, reason, "%.200s", path);
+        error_set_errno(&error, ERROR_FILE, reason, "%.200s", session->page_path);
         session_print_error(&error);
         return false;
     }
-    printf(_("For the students: %s\n"), path);
-    fflush(stdout);
+    if (is_new) {
+        printf(_("For the students: %s\n"), session->page_path);
+        fflush(stdout);
+    }
     return true;
 }
 
@@ -123,4 +139,5 @@ void session_end_scene(struct session *session)
 {
     player_close(&session->player);
     recording_free(&session->recording);
+    session->page_path[0] = '\0';
 }

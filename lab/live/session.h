@@ -27,16 +27,18 @@ struct session {
     size_t index;
     struct player player;
     struct recording recording;
-    unsigned started; /* the number of scenes so far */
+    char page_path[PATH_MAX]; /* empty until the first save */
+    unsigned started;         /* the number of scenes so far */
 };
 
 /* Starts the processes of a scene, as player_open does. Call session_end_scene in any case. */
 bool session_start_scene(struct session *session, size_t index, void (*on_turn)(struct player *));
 
-/* Adds the current state to the recording. */
+/* Adds the current state to the recording. Call it before each action. */
 void session_record(struct session *session);
 
-/* Writes the recording as a page, and prints its path. Returns false after printing an error. */
+/* Writes the recording and the current state as a page. The first call in a scene prints the path, and later
+ * ones replace that file. Returns false after printing an error. */
 bool session_save_page(struct session *session);
 
 /* Stops the processes, and forgets the recording. */

@@ -156,6 +156,22 @@ static void write_body(struct user_request *request)
     document_write(&request->body, body);
 }
 
+/* The logs and the verdict call a user of the chat by name, unless a process has that name. Any other request
+ * gets a client of its own. */
+static void name_client(struct user_request *request)
+{
+    struct users *users = request->users;
+    struct invocation *invocation = &request->invocation;
+    const char *user = request->cue.from;
+    bool is_taken = group_find(users->group, user) != NULL || strcmp(user, "lab") == 0;
+
+    if (users->protocol == USERS_ZMQ && !is_taken) {
+        text_copy(invocation->client, sizeof invocation->client, text_of(user));
+    } else {
+        snprintf(invocation->client, sizeof invocation->client, "client%zu", users->count);
+    }
+}
+
 void users_request(struct users *users, const struct cue *cue)
 {
     struct user_request *request = memory_new(sizeof *request);
@@ -171,7 +187,7 @@ void users_request(struct users *users, const struct cue *cue)
     *invocation = (struct invocation){.type = request->cue.kind,
                                       .uuid = uuid_new(),
                                       .command.is_set = cue->value[0] != '\0'};
-    snprintf(invocation->client, sizeof invocation->client, "client%zu", users->count);
+    name_client(request);
     text_copy(invocation->command.key, sizeof invocation->command.key, text_of(cue->key));
     text_copy(invocation->command.value, sizeof invocation->command.value, text_of(cue->value));
     if (users->protocol == USERS_TYPE) {
@@ -180,8 +196,8 @@ void users_request(struct users *users, const struct cue *cue)
         write_body(request);
         clients_log_invoke(&users->clients, invocation, sender_of(request));
         log_flush(&users->clients.log);
-        users->board->changes++;
     }
+    users->board->changes++;
 }
 
 static void send_to_chat(struct users *users, struct text body)
@@ -272,6 +288,7 @@ static void attempt(struct users *users, struct user_request *request)
     if (users->protocol == USERS_TYPE) {
         child_type(&member->child, body);
         request->status = "ok";
+        users->board->changes++;
     } else if (users->protocol == USERS_HTTP) {
         http_client_call(&link->http, &request->http, "POST", "/propose?wait=decided", body,
                          PAXOS_ATTEMPT_MS);
@@ -355,10 +372,13 @@ void users_turn(struct users *users, uint64_t quiet_ms)
     uint64_t now_ms = clock_monotonic_ms();
     uint64_t rest_ms = quiet_ms >= IDLE_MS ? IDLE_MS : RETRY_MS;
 
+    users->board->has_open_write = false;
     for (size_t i = 0; i < users->count; i++) {
-        if (users->requests[i]->status == NULL && now_ms >= users->requests[i]->due_ms) {
-            attempt(users, users->requests[i]);
+        struct user_request *request = users->requests[i];
+        if (request->status == NULL && now_ms >= request->due_ms) {
+            attempt(users, request);
         }
+        users->board->has_open_write |= request->status == NULL && request->invocation.command.is_set;
     }
     for (int i = 0; users->protocol == USERS_HTTP && i < users->open; i++) {
         if (now_ms - rest_ms >= users->links[i].rests_since_ms) {

@@ -58,12 +58,44 @@ function drawRequest(state, card) {
   return fact;
 }
 
+/* ---- a replica that is behind ---- */
+
+const isReplica = (card) => hasRole(card, "node leader follower learner");
+
+/* What keeps a write from a replica, and the teacher's way on: {reason, label, action}. Returns null if the
+ * replica lacks no write, or if a message that the teacher can release may bring it. */
+function obstacleOf(state, card) {
+  const mayHelp = (message) => !isBlocked(message) && (message.card === card || !isReplica(message.card));
+  if (!state.settled || !card.behind || messagesOf(state).some(mayHelp)) return null;
+
+  const heal = { reason: say("isPartitioned"), label: say("heal"), action: "heal" };
+  const down = state.cards.find((each) => !isUp(each) && !hasRole(each, "node follower learner"));
+  if (card.cut) return heal;
+  if (down) return { reason: say("isDown", down.name), ...killOrStartAt(state, down)[0] };
+  if (state.cards.some((each) => each.cut)) return heal;
+  if (state.hold) return { reason: say("timerStopped"), label: say("flow"), action: "flow" };
+  return { reason: say("mayArrive") };
+}
+
+function drawObstacle(state, card) {
+  const obstacle = obstacleOf(state, card);
+  if (!obstacle) return null;
+  const way = state.controls && obstacle.action && button(obstacle.action, "", obstacle.label);
+  return box("div", "obstacle", box("h3", "", say("lacksWrite")), box("p", "", obstacle.reason), way);
+}
+
 /* ---- the store ---- */
 
 /* The class of a value that is `width` characters wide, on a card with `count` values. */
 function sizeOfValue(width, count) {
   if (count > 1 || width > 10) return "long";
   return width > 7 ? "medium" : "";
+}
+
+/* True if two running replicas have different stores. */
+function storesDiffer(state) {
+  const storeOf = (card) => JSON.stringify(card.values.map((item) => item.text).sort());
+  return new Set(state.cards.filter((card) => isUp(card) && isReplica(card)).map(storeOf)).size > 1;
 }
 
 /* True if the judge has found a violation, and a running process has another value for this key. */
@@ -117,6 +149,7 @@ function drawReplica(state, card) {
     card,
     drawHead(state, card),
     drawNetwork(state, card),
+    drawObstacle(state, card),
     card.queued.length > 0 && drawSection(state, card, "queue", say("queued"), "queued"),
     card.waiting.length > 0 && drawSection(state, card, "queue", say("heldBack"), "waiting"),
     drawSection(state, card, "log", say(heading), "delivered"),
@@ -156,11 +189,12 @@ function drawProposer(state, card) {
 }
 
 function drawLearner(state, card) {
+  const delivered = drawSection(state, card, "log", say("delivered"), "delivered");
   return drawFrame(
     card,
     drawHead(state, card),
     card.transit.length > 0 && drawNetwork(state, card),
-    card.transit.length === 0 && drawSection(state, card, "log", say("delivered"), "delivered"),
+    card.transit.length === 0 && (drawObstacle(state, card) ?? delivered),
     box("div", "state", ...drawStore(state, card)),
   );
 }

@@ -31,6 +31,7 @@ class Classroom {
   teacher = null; // the answer to /teacher, if the key is right
   poll = null; // the AbortController of the current poll
   isSending = false;
+  missedQuestion = null; // the id of one that closed before this browser's vote arrived
   tab = openStorage("sessionStorage");
 
   async start() {
@@ -110,7 +111,7 @@ class Classroom {
           continue;
         }
         if (stored.unsent === query) stored.question = "";
-        page.notice = say("tooLate");
+        this.missedQuestion = new URLSearchParams(query).get("question");
       }
       if (stored.unsent === query) stored.unsent = "";
     }
@@ -200,8 +201,15 @@ class Classroom {
     return button("!code", "", keyCap("c"), `${say("join")}: ${this.teacher.address.replace("http://", "")}`);
   }
 
+  /* A late vote is reported only until the next question appears. */
+  notice() {
+    const state = this.present?.state;
+    if (state?.question && state.question.id !== this.missedQuestion) this.missedQuestion = null;
+    return page.notice || (this.missedQuestion && say("tooLate")) || (this.teacher && state?.notice);
+  }
+
   show() {
-    fill("notice", page.notice || (this.teacher && this.present?.state.notice));
+    fill("notice", this.notice());
     if (!this.present) return;
     const { state, diagram } = this.earlier ?? this.present;
     document.body.className = classesOf({ earlier: this.earlier, busy: this.present.state.busy });

@@ -142,6 +142,13 @@ function drawRows(state, card, place) {
 
 const overflows = (list) => list.scrollHeight > list.clientHeight + 1;
 
+/* Makes the text of a row smaller, and then gives it a second line, before its end is cut off. */
+function fitText(text) {
+  for (const size of ["tight", "tighter"]) {
+    if (text.scrollWidth > text.clientWidth) text.classList.add(size);
+  }
+}
+
 /* Makes the rows of a list smaller until they fit. If they never do, a last line counts the hidden ones. */
 function fitRows(list) {
   for (const size of ["small", "smaller"]) {

@@ -54,6 +54,7 @@ function showCards(state) {
   for (const card of cards.querySelectorAll(".exercise .card")) fitCard(card);
   for (const list of cards.querySelectorAll(":is(.network, .queue) .rows")) fitRows(list);
   for (const list of cards.querySelectorAll(".log .rows")) fitLog(list);
+  for (const text of cards.querySelectorAll(".row .text")) fitText(text);
   if (state.animates && !matchMedia("(prefers-reduced-motion: reduce)").matches) animateRows(positions);
 }
 
@@ -97,18 +98,30 @@ function hasResults(state) {
   return state.cards.some((card) => card.role !== "sequencer" && (hasOutput(card) || card.values.length > 0));
 }
 
-function decisionsOf(state) {
+function decisionsOf(state, toCome) {
   const decided = [...state.decided].sort((a, b) => a.number - b.number).slice(-3);
   const list = decided.map((each) => `#${each.number}\u00a0${each.text}`).join(",  ");
   const last = decided.at(-1);
-  return { tone: "good", headline: say("decided", list), sentence: say("majority", last.number, last.label) };
+  const sentence = `${say("majority", last.number, last.label)} ${toCome}`;
+  return { tone: "good", headline: say("decided", list), sentence };
 }
 
-/* Returns {tone, headline, sentence}. */
+const namesOf = (cards) => cards.map((card) => card.name).join(", ");
+
+/* Says which messages are still to come, and which replicas. */
+function stillToCome(state) {
+  const count = messagesOf(state).length;
+  const down = state.cards.filter((card) => !state.exercise && isReplica(card) && !isUp(card));
+  const sentences = [count > 0 && say("inTransit", count), down.length > 0 && say("down", namesOf(down))];
+  return sentences.filter(Boolean).join(" ");
+}
+
+/* Returns {tone, headline, sentence}. It is never good over replicas that differ, unless the sentence says
+ * what is still to come. */
 function verdictOf(state) {
   const verdict = state.verdict?.[language];
-  const count = messagesOf(state).length;
-  const transit = count > 0 ? say("inTransit", count) : "";
+  const toCome = stillToCome(state);
+  const behind = state.cards.filter((card) => obstacleOf(state, card));
   const primaries = state.cards.filter((card) => card.role === "server" && card.leads);
 
   if (verdict?.violated.length > 0) {
@@ -116,24 +129,30 @@ function verdictOf(state) {
     return { tone: "bad", headline: say("violated", verdict.violated.join(", ")), sentence };
   }
   if (primaries.length > 1) {
-    const names = primaries.map((card) => card.name).join(", ");
-    return { tone: "doubt", headline: say("twoPrimaries", names), sentence: say("twoHistories") };
+    return { tone: "doubt", headline: say("twoPrimaries", namesOf(primaries)), sentence: say("twoHistories") };
+  }
+  if (behind.length > 0) {
+    const sentence = `${obstacleOf(state, behind[0]).reason} ${toCome}`;
+    return { tone: "doubt", headline: say("behind", namesOf(behind)), sentence };
+  }
+  if (!state.exercise && storesDiffer(state) && messagesOf(state).length === 0) {
+    return { tone: "open", headline: say("differ"), sentence: toCome };
   }
   if (verdict?.blocked.length > 0) {
     return { tone: "doubt", headline: say("blocked", verdict.blocked.join(", ")), sentence: say("stalled") };
   }
-  if (state.decided?.length > 0) return decisionsOf(state);
+  if (state.decided?.length > 0) return decisionsOf(state, toCome);
   if (!verdict?.kept.length || !hasResults(state)) {
     return {
       tone: "open",
       headline: say(state.part === "paxos" ? "undecided" : "nothing"),
-      sentence: transit,
+      sentence: toCome,
     };
   }
   return {
     tone: "good",
     headline: say("kept"),
-    sentence: transit || say("checked", verdict.kept.join("; ")),
+    sentence: toCome || say("checked", verdict.kept.join("; ")),
   };
 }
 
@@ -172,9 +191,10 @@ function drawAnswer(question, index, vote, mayVote) {
 }
 
 function tallyOf(state) {
-  const { counts, right, voted } = state.question;
+  const { card, key, counts, right, voted } = state.question;
   if (!counts && !state.isSaved) return say("voted", voted);
   if (!counts) return state.mayVote ? say("answerFirst") : "";
+  if (card >= 0 && right === undefined && state.settled) return say("mayChange", key);
   if (voted === 0) return "";
   return right === undefined ? say("closed") : say("wereRight", counts[right], voted);
 }

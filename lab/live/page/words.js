@@ -29,6 +29,13 @@ const WORDS = {
   posts: ["{0} posts", "{0} posts"],
   lastNumber: ["last number", "último número"],
 
+  /* a replica that is behind */
+  lacksWrite: ["lacks a write", "falta uma escrita"],
+  isDown: ["{0} is down.", "{0} está fora do ar."],
+  isPartitioned: ["The network is partitioned.", "A rede está particionada."],
+  timerStopped: ["The hold has stopped its timer.", "A retenção parou o temporizador dele."],
+  mayArrive: ["It can still arrive.", "Ela ainda pode chegar."],
+
   /* Paxos */
   refusal: ["refused: promised", "recusa: prometeu"],
   promise: ["promise", "promessa"],
@@ -75,6 +82,9 @@ const WORDS = {
     "Each can confirm posts that the other does not have.",
     "Cada um pode confirmar mensagens que o outro não tem.",
   ],
+  behind: ["A write has not reached {0} yet", "Uma escrita ainda não chegou a {0}"],
+  differ: ["The replicas differ for now", "Por enquanto, as réplicas diferem"],
+  down: ["Down, and not compared: {0}.", "Fora do ar, e fora da comparação: {0}."],
   inTransit: ["Messages in transit: {0}.", "Mensagens em trânsito: {0}."],
   checked: ["Checked: {0}.", "Verificado: {0}."],
 
@@ -85,6 +95,7 @@ const WORDS = {
   ],
   voted: ["Answers: {0}", "Respostas: {0}"],
   closed: ["Voting is closed", "Votação encerrada"],
+  mayChange: ["No answer yet: {0} can still change", "Ainda sem resposta: {0} pode mudar"],
   wereRight: ["Right: {0} of {1}", "Acertos: {0} de {1}"],
   yours: ["your answer", "sua resposta"],
   sending: ["sending…", "enviando…"],
