@@ -20,6 +20,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define QUIET_MS    250  /* an action has had its effect if the board does not change for this time */
 #define BUSY_MS     1500 /* replaces QUIET_MS while a process waits for the processor or the disk */
@@ -307,6 +308,22 @@ static void describe(struct backend *backend, cJSON *state)
 
 /* ---- opening and closing ---- */
 
+/* For a folder of rules. Most of its files are unedited, so an error names the others (lab/live/compile). */
+static int build_edited_files(const char *program, struct error *error)
+{
+    const char *list = PATH_OF("%s.edited", program);
+    struct buffer names = {0};
+    int code = group_make("live-rules", error);
+
+    if (code == ERROR_PROCESS && file_read(list, PATH_MAX, &names) == 0 && names.length > 0) {
+        error_set(error, code, "the scene does not compile with its edited files: %.200s",
+                  buffer_string(&names));
+    }
+    buffer_free(&names);
+    unlink(list);
+    return code;
+}
+
 /* Builds the part's program with the scene's rule (live.mk), and makes all members run it. */
 static int build_rule(struct backend *backend, struct error *error)
 {
@@ -326,7 +343,7 @@ static int build_rule(struct backend *backend, struct error *error)
     setenv("LIVE_REPLACES", scene->replaces, 1);
     setenv("LIVE_PROGRAM", path_format(group_of(backend)->program, "%s/program", folder), 1);
     bool is_folder = stat(rule, &status) == 0 && S_ISDIR(status.st_mode);
-    return group_make(is_folder ? "live-rules" : "live-rule", error);
+    return is_folder ? build_edited_files(group_of(backend)->program, error) : group_make("live-rule", error);
 }
 
 /* Builds the scene's rule in Python or Java, which replaces a --program. */

@@ -22,9 +22,10 @@ parte5-chat/rules/berkeley.c)
     # Up to 1.13.0, a correction had the type of a clock. Both types have the same layout.
     edit 's/\b(\w+)->by\[/((struct berkeley_clock *)\1->items)[/g'
     ;;
-parte5-chat/rules/replication_idle.c)
-    # Up to 1.16.0, a group could have peers of an older version. That set is now always empty.
-    edit 's/\b\w+->older_peers\b/(uint64_t){0}/g'
+parte5-chat/rules/replication*.c)
+    # Up to 1.16.0, a group could have peers of an older version, which stored no idle sets.
+    edit 's/\b\w+->older_peers\b/(uint64_t){0}/g; s/\b\w+->stores_idle_sets\b/(bool){true}/g'
+    edit 's/\.stores_idle_sets = true,//'
     ;;
 esac
 
