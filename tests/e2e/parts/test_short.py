@@ -361,6 +361,29 @@ def long_a_command_of_an_earlier_life_does_not_stand_in_for_a_new_one():
         assert ana.process.wait(LIMIT) == 1 and "never delivered: 1" in ana.screen(), ana.screen()
 
 
+def test_a_discard_gets_only_a_reason_that_the_node_has_observed():
+    rule = """node_report_discard(command);
+    command_set_number(command, "seq", 5);
+    node_report_discard(command);
+    node_deliver(command);
+    node_report_discard(command);
+    command_set_number(command, "seq", -1);
+    node_report_discard(command);"""
+    with Group("parte1") as group:
+        ana = group.add(
+            "ana", [compile_short("parte1", group.folder, replacing("node_deliver(command);", rule))]
+        )
+        ana.type("SET x 1")
+        ana.wait_for_text("it has no number")
+        reasons = re.findall(r"^discard .*\n( {9}.*)?", ana.screen(), re.M)
+        assert [reason.strip()[:16] for reason in reasons] == [
+            "",
+            "",
+            "this node alread",
+            "it has no number",
+        ], reasons
+
+
 def test_two_nodes_with_one_name_get_a_warning():
     with Group("parte1") as group:
         ana = group.short("ana")
