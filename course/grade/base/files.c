@@ -1,6 +1,7 @@
 #include "course/grade/base/files.h"
 
 #include "common/system/directory.h"
+#include "course/grade/base/inert.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -63,7 +64,22 @@ int path_write(const char *path, struct text bytes, struct error *error)
     return check_write(number, path, error);
 }
 
-int path_replace(const char *path, struct text bytes, mode_t mode, struct error *error)
+int path_write_inert(const char *path, struct text text, struct error *error)
 {
-    return check_write(file_replace(path, bytes, mode), path, error);
+    struct buffer inert = {0};
+
+    inert_add(&inert, text);
+    int code = path_write(path, buffer_text(&inert), error);
+    buffer_free(&inert);
+    return code;
+}
+
+int path_replace(const char *path, struct text text, mode_t mode, struct error *error)
+{
+    struct buffer inert = {0};
+
+    inert_add(&inert, text);
+    int number = file_replace(path, buffer_text(&inert), mode);
+    buffer_free(&inert);
+    return check_write(number, path, error);
 }

@@ -19,7 +19,10 @@ bool path_is_below(const char *path, const char *folder);
 /* Writes a file and creates the folders above it. ERROR_FILE. */
 int path_write(const char *path, struct text bytes, struct error *error);
 
-/* As file_replace. ERROR_FILE. */
-int path_replace(const char *path, struct text bytes, mode_t mode, struct error *error);
+/* The same for a result that a person may open: it gets no control characters (inert.h). */
+int path_write_inert(const char *path, struct text text, struct error *error);
+
+/* As file_replace, for such a result. ERROR_FILE. */
+int path_replace(const char *path, struct text text, mode_t mode, struct error *error);
 
 #endif

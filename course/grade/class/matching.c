@@ -1,6 +1,7 @@
 #include "course/grade/class/matching.h"
 
 #include "course/grade/base/files.h"
+#include "course/grade/base/inert.h"
 
 #define NUMBER_LENGTH_MIN 5 /* a shorter number in a file's name need not be an enrolment number */
 
@@ -170,7 +171,7 @@ enum sign sign_between(const struct student_names *listed, const struct submissi
     if (has_both_numbers) { /* a namesake, or the worksheet of another assignment */
         return spelling_equal(&listed->name, &found->name) ? SIGN_RESEMBLANCE : SIGN_NONE;
     }
-    if (is_same(listed->earlier_entry, submission->entry)) {
+    if (listed->earlier_entry[0] != '\0' && inert_equal(listed->earlier_entry, submission->entry)) {
         return SIGN_EARLIER_ENTRY;
     }
     if (has_same_name(listed, found)) {

@@ -27,7 +27,7 @@ static int write_defence(const struct grading *grading, const struct grade *grad
     }
     html_start(&page, STRING_OF(_("Oral defence: %s"), roster_shown_name(grade->row)));
     buffer_add_string(&page, questions);
-    int code = path_write(defence_of(path, grading, grade->row->name), buffer_text(&page), error);
+    int code = path_write_inert(defence_of(path, grading, grade->row->name), buffer_text(&page), error);
     buffer_free(&page);
     free(questions);
     return code;
@@ -39,10 +39,11 @@ static const char *sources_of(char path[PATH_MAX], const struct grading *grading
     return path_format(path, "%s/sources/%s/%s", grading->out, language_folder(language), name);
 }
 
-/* The copy of a rule also has the lab's helper, which is the same for all students. */
+/* The copy of a rule also has the lab's helper, which is the same for all students, and the compiled program.
+ */
 static bool is_helper(const struct grading *grading, const char *path)
 {
-    return grading->interface == INTERFACE_RULE && path_matches(basename(path), "ordem.py Ordem.java");
+    return grading->interface == INTERFACE_RULE && path_matches(basename(path), "ordem.py Ordem.java rule");
 }
 
 /* MOSS and Dolos take lists of files, which are easier to write without subfolders. */
@@ -54,7 +55,8 @@ static int write_flat(const char *folder, const struct bundle_file *file, struct
     for (char *slash; (slash = strchr(name, '/')) != NULL;) {
         *slash = '.';
     }
-    return path_write(PATH_OF("%s/%s", folder, name), file->bytes, error);
+    text_make_printable(name);
+    return path_write_inert(PATH_OF("%s/%s", folder, name), file->bytes, error);
 }
 
 static int write_sources(const struct grading *grading, const struct grade *grade, struct error *error)

@@ -5,6 +5,7 @@
 #include "common/system/directory.h"
 #include "course/engine/base/symbol.h"
 #include "course/grade/base/files.h"
+#include "course/grade/base/inert.h"
 #include "course/grade/results/authorship.h"
 #include "course/grade/results/class_page.h"
 #include "course/grade/results/copies.h"
@@ -167,10 +168,11 @@ static bool is_claimed(const struct ledger *ledger, const cJSON *unowned, const 
     const char *entry = csv_cell(gradebook, unowned, "submission");
     const char *class_folder = ledger->record->submissions;
 
-    if (strcmp(entry, submission->entry) == 0) {
+    if (inert_equal(entry, submission->entry)) {
         return true;
     }
-    bool still_exists = path_exists(PATH_OF("%s/%s", submission->folder, entry)) ||
+    bool is_inexact = strchr(entry, '?') != NULL; /* it may stand for a control character */
+    bool still_exists = is_inexact || path_exists(PATH_OF("%s/%s", submission->folder, entry)) ||
                         (class_folder != NULL && path_exists(PATH_OF("%s/%s", class_folder, entry)));
     return !still_exists &&
            strcmp(csv_cell(gradebook, unowned, "fingerprint"), csv_cell(gradebook, line, "fingerprint")) == 0;
