@@ -18,6 +18,14 @@ for header in common/base/*.h common/json/*.h common/log/*.h common/system/*.h; 
 done | sed -i -f - "$file"
 
 case $place in
+paxos/rules/sessions.c)
+    # Up to 1.6.0, the table had no room for digests, so today's functions for them cannot work on it.
+    grep -q sessions_get_digest "$file" || cat >>"$file" <<'END'
+
+void sessions_set_digest(struct sessions *sessions, struct session session, uint32_t digest) {}
+uint32_t sessions_get_digest(const struct sessions *sessions, struct session session) { return 0; }
+END
+    ;;
 parte5-chat/rules/berkeley.c)
     # Up to 1.13.0, a correction had the type of a clock. Both types have the same layout.
     edit 's/\b(\w+)->by\[/((struct berkeley_clock *)\1->items)[/g'

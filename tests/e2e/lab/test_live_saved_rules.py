@@ -86,7 +86,8 @@ def test_an_edited_rule_of_parte1_of_version_1_5_plays():
     check_edited("be6cc1bf", "parte1", "order.c")
 
 
-def long_edited_rules_of_the_chat_of_versions_1_10_to_1_16_play():
+def long_edited_rules_of_the_chat_of_versions_1_2_to_1_16_play():
+    check_edited("7847ec2f", "parte5", "reference.c")
     check_edited("2260d19a", "parte5", "replication.c", "replication_idle.c", "bully.c", "berkeley.c")
     for commit in "d8e3038c", "b4047cf2", "653eaea8":
         check_edited(commit, "parte5", "replication_primary.c", "berkeley.c")
@@ -95,7 +96,7 @@ def long_edited_rules_of_the_chat_of_versions_1_10_to_1_16_play():
 
 def long_edited_rules_of_paxos_of_versions_1_5_to_1_16_play():
     for commit in "be6cc1bf", "67692197", "0b03488a", "ca4bffcf":
-        check_edited(commit, "paxos", "acceptor.c", "learner.c", "sessions.c")
+        check_edited(commit, "paxos", "acceptor.c", "learner.c", "messages.c", "sessions.c")
 
 
 def long_an_edited_file_that_has_moved_to_recovery_plays():
