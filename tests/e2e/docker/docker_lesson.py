@@ -164,28 +164,6 @@ def image_of(name):
     return run("docker", "image", "inspect", "--format={{.RootFS.Layers}}", f"ordem-{name}")[1]
 
 
-@contextlib.contextmanager
-def short_program(composition, name):
-    """A short node, if the part has one. It cannot recover, so it joins before the first write."""
-    if composition.folder.name in ("paxos", "parte5-chat"):  # their short programs form groups of their own
-        yield
-        return
-    container = composition.containers[0]
-
-    def logs(event):
-        lines = run("docker", "exec", container, "cat", "/group/log.jsonl")[1].splitlines()
-        return any('"node":"short"' in line and f'"event":"{event}"' in line for line in lines)
-
-    started = state(container)["StartedAt"]
-    with Shell(composition.folder, "docker compose run --rm short") as shell:
-        check(f"{name}: the short program starts", shell.shows("^Type SET"), shell.text())
-        check(f"{name}: the group runs on", state(container)["StartedAt"] == started)
-        yield
-        check(f"{name}: the short program has delivered, and logged that", logs("deliver"), shell.text())
-        shell.type("EXIT")
-        check(f"{name}: EXIT ends it", shell.ends() == 0, shell.text())
-
-
 def restarts_change_nothing(composition, name):
     """The group has just started on the data of the earlier demos."""
     service, member = STOPPED[name]
@@ -269,8 +247,7 @@ def use_folder(composition):
         )
         check(f"{name}: no banner, dead prompt or debug line came before", not noise, noise[:5])
 
-        with short_program(composition, name):
-            demos_show_the_lesson(composition, name, commands[0])
+        demos_show_the_lesson(composition, name, commands[0])
         restored = run("docker", "exec", container, "test", "!", "-e", "/group/faults.json")[0] == 0
         check(f"{name}: the network is restored", restored)
 

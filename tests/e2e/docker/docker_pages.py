@@ -31,8 +31,7 @@ from containers import (
 )
 from host_shell import Shell
 from ordem import HAS_COURSE
-from short_project import COMPOSE as SHORT_COMPOSE
-from short_project import ShortProject
+from short_project import COMPOSE, ShortProject
 
 LAB = "docker compose run --rm lab"
 CORE = "docker compose run --rm core"
@@ -62,7 +61,7 @@ class Student:
         self.clone = self.folder = clone
         self.visited = set()
         self.up = None  # the terminal in which a group runs
-        self.short = None  # the group of short.yml, which runs beside that one
+        self.short = None  # the group of a folder short/
         self.shell = None  # the service `shell`, while it is open
         self.suggested = set()
         self.demos = 0
@@ -132,7 +131,7 @@ class Student:
         self.remove_short_group()
         self.folder = folder.resolve()
 
-    # ---- the group of short.yml ----
+    # ---- the group of a folder short/ ----
 
     def remove_short_group(self):
         if self.short is not None:
@@ -141,11 +140,11 @@ class Student:
 
     def short_program_agrees(self):
         has_first_edit = "keyboard_open(submit)" not in (self.folder / "short.c").read_text()
-        return self.folder.name.startswith(("parte3", "parte4")) and not has_first_edit
+        return self.folder.parent.name.startswith(("parte3", "parte4")) and not has_first_edit
 
     def type_for_short_group(self, line):
-        group = self.short = self.short or ShortProject(self.folder)
-        arguments = line.split(SHORT_COMPOSE)[1].strip()
+        group = self.short = self.short or ShortProject(self.folder.parent)
+        arguments = line.split(COMPOSE)[1].strip()
         if arguments == "up":
             sign = "✓" if self.short_program_agrees() else "✗"
             self.check(line, group.race(line) == sign, group.up.text())
@@ -200,10 +199,6 @@ class Student:
             return self.chat_answers(terminal)
         if re.search(r" (prompt|client|play)\b", line):
             return self.prompt_answers(terminal)
-        if line.endswith(" short"):
-            has_started = terminal.shows("SET")
-            terminal.type("EXIT")
-            return has_started and terminal.ends() == 0
         if re.search(" (lab|core) live", line):
             return self.live_opens(terminal) and terminal.ends() in (0, 130)
         status = terminal.ends()
@@ -226,7 +221,7 @@ class Student:
         if line.startswith("cd "):
             self.change_folder(self.folder / line.removeprefix("cd "))
             return
-        if SHORT_COMPOSE in line:
+        if self.folder.name == "short" and COMPOSE in line:
             self.type_for_short_group(line)
             return
         if line.startswith("git "):  # the clone belongs to another user
@@ -321,6 +316,12 @@ class Student:
         section = (ROOT / page).read_text()
         if heading is not None:
             section = section.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+        for part in section.split("\n## "):
+            if self.folder.name == "short":  # only its own section is typed there
+                self.change_folder(self.folder.parent)
+            self.follow_section(part)
+
+    def follow_section(self, section):
         for kind, block, span in BLOCK_OR_SPAN.findall(section):
             if kind == "sh":
                 for line in block.splitlines():

@@ -1,12 +1,13 @@
-"""The group of a part's short.yml, in a terminal of 80 x 24."""
+"""The group of a part's folder short/, in a terminal of 80 x 24."""
 
 import re
 
 from containers import PROJECT, Composition, eventually
 from host_shell import Shell
 
-COMPOSE = "docker compose -f short.yml"
+COMPOSE = "docker compose"
 UP = f"{COMPOSE} up"
+FROM_THE_PART = f"cd short && {UP}"  # as the full group suggests it
 PREFIXED = re.compile(r"^[\w-]+-1 +\| ?.*", re.M)  # a line of a container
 VERDICT = r"^guide-1 +\|   ([✓✗]) "
 
@@ -14,8 +15,8 @@ VERDICT = r"^guide-1 +\|   ([✓✗]) "
 class ShortProject:
     """It has a project of its own, because the tests' COMPOSE_PROJECT_NAME overrides the file's name."""
 
-    def __init__(self, folder, settings="LANG=C.UTF-8"):
-        self.folder, self.settings = folder, settings
+    def __init__(self, part, settings="LANG=C.UTF-8"):
+        self.part, self.folder, self.settings = part.name, part / "short", settings
         self.project = f"{PROJECT}-short"
         self.up = None
 
@@ -25,7 +26,7 @@ class ShortProject:
     def __exit__(self, *_):
         if self.up is not None:
             self.up.__exit__()
-        Composition(self.folder, [], "short.yml", self.project).remove()
+        Composition(self.folder, [], project=self.project).remove()
 
     def open(self, line):
         return Shell(self.folder, f"export {self.settings} && {line}", self.project)
@@ -55,6 +56,13 @@ class ShortProject:
         verdict = self.sees(VERDICT)
         return verdict and verdict[1]
 
+    def race_again(self):
+        """Types `up -d` beside the running `up`. Returns the sign of the next verdict there, or None."""
+        earlier = len(re.findall(VERDICT, self.up.output(), re.M))
+        self.run("up -d")
+        later = eventually(lambda: re.findall(VERDICT, self.up.output(), re.M)[earlier:])
+        return later and later[-1]
+
     def sees(self, pattern):
         return eventually(lambda: re.search(pattern, self.up.text(), re.M))
 
@@ -65,6 +73,19 @@ class ShortProject:
 
     def wrapped_lines(self):
         return [line for line in PREFIXED.findall(self.up.output()) if len(line) > 80]
+
+    def post(self, client, text):
+        """Attaches to a client of the chat, posts the text, and detaches. True if the client has delivered it."""
+        with self.open(f"{COMPOSE} attach {client}") as terminal:
+
+            def has_posted():
+                terminal.type(text)  # input that is typed too early is lost
+                return re.search(f'deliver .*"{text}"', terminal.text())
+
+            has_delivered = eventually(has_posted, 2)
+            terminal.keys("C-p", "C-q")
+            terminal.ends()
+            return has_delivered
 
     def type_at(self, node, *lines):
         """Attaches to the node, types the lines, and detaches. Returns the node's answer to GET x."""

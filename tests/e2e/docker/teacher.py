@@ -4,7 +4,7 @@ import re
 
 from containers import check, comment, eventually
 from host_shell import Shell
-from short_project import UP as SHORT_UP
+from short_project import FROM_THE_PART as SHORT_UP
 from short_project import ShortProject
 
 ENGLISH = "LANG=C.UTF-8"

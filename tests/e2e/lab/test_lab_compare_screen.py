@@ -152,8 +152,9 @@ def test_the_first_sentence_says_whether_the_replicas_agree():
         ),
     ):
         rows = rows_for(*arguments)
-        assert rows[0] == f"  {answer}" and len(rows) < 24, rows
-    assert rows_for(differ, language="pt_BR.UTF-8")[0].startswith("  As réplicas divergem: x vale")
+        assert ", full program, started at " in rows[0], rows
+        assert rows[1] == f"  {answer}" and len(rows) < 24, rows
+    assert rows_for(differ, language="pt_BR.UTF-8")[1].startswith("  As réplicas divergem: x vale")
 
 
 def test_replicas_with_older_data_agree_only_on_the_logged_writes():
@@ -161,7 +162,7 @@ def test_replicas_with_older_data_agree_only_on_the_logged_writes():
     script += "; a send a1 seq=3; a deliver a1 seq=3; b deliver a1 seq=3"
     convergence = judge(text=log(script, "parte4"))["convergence"]
     assert convergence["outcome"] == "holds" and "older data is not compared" in convergence["finding"]
-    assert rows_for(script, "parte4")[0] == "  The 2 replicas agree on the writes in these logs so far."
+    assert rows_for(script, "parte4")[1] == "  The 2 replicas agree on the writes in these logs so far."
 
 
 def steps_table(script):
