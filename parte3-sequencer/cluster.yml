@@ -41,10 +41,7 @@ services:
     container_name: kv3_rabbitmq3
     hostname: rabbitmq3
 
-  guide:
-    command: >-
-      guide parte3 sequencer node1 node2 node3
-      --compose "docker compose -f docker-compose.cluster.yml"
+  guide: *tool
   demo: *tool
   prompt: *tool
   compare: *tool

@@ -40,10 +40,7 @@ services:
     container_name: kv4_rabbitmq3
     hostname: rabbitmq3
 
-  guide:
-    command: >-
-      guide parte4 leader follower1 follower2
-      --compose "docker compose -f docker-compose.cluster.yml"
+  guide: *tool
   demo: *tool
   prompt: *tool
   compare: *tool

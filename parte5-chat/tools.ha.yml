@@ -2,10 +2,8 @@
 
 services:
   guide:
-    environment: {ACCOUNTS: "${ACCOUNTS:-passwords}"}
-    command: >-
-      guide parte5-ha broker proxy server1 server2 server3
-      --compose "docker compose -f docker-compose.ha.yml"
+    environment: {ACCOUNTS: "${ACCOUNTS:-passwords}", LAB_COMPOSE: docker compose -f docker-compose.ha.yml}
+    command: guide parte5-ha broker proxy server1 server2 server3
   demo:
     environment: {ACCOUNTS: "${ACCOUNTS:-passwords}", LAB_COMPOSE: docker compose -f docker-compose.ha.yml}
     command: race parte5-ha server1 server2 server3 --out ../build/report/parte5-ha

@@ -1,5 +1,6 @@
 #include "common/log/group_folder.h"
 
+#include "common/config.h"
 #include "common/system/file.h"
 
 #include <errno.h>
@@ -50,18 +51,29 @@ static bool create_log(const char *folder)
     return true;
 }
 
+/* Comes before the lock, so that the file of a running member is complete. */
+static void describe_member(int lock_file)
+{
+    if (ftruncate(lock_file, 0) == 0) {
+        dprintf(lock_file, "MEMBERS=%s\nTARGET=%s\n", config_text("MEMBERS", ""), config_text("TARGET", ""));
+    }
+}
+
 int group_folder_join(struct group_seat *seat, const char *folder, const char *name, struct error *error)
 {
     struct flock whole_file = {.l_type = F_WRLCK};
 
     *seat = (struct group_seat){.is_taken = true, .group = lock_group(folder), .name = -1};
     if (seat->group >= 0 && create_log(folder)) {
-        seat->name = open_for_all(PATH_OF("%s/%s.lock", folder, name));
+        seat->name = open_for_all(PATH_OF("%s/%s" GROUP_LOCK_ENDING, folder, name));
     }
     if (seat->name < 0) {
         error_set_errno(error, ERROR_FILE, errno, "LAB_GROUP_DIR %.200s cannot be used", folder);
         group_folder_leave(seat);
         return ERROR_FILE;
+    }
+    if (!group_folder_is_running(folder, name)) {
+        describe_member(seat->name);
     }
     /* Unlike flock, this kind of lock can be tested without taking it. */
     if (fcntl(seat->name, F_OFD_SETLK, &whole_file) != 0) {
@@ -84,7 +96,7 @@ void group_folder_leave(struct group_seat *seat)
 bool group_folder_is_running(const char *folder, const char *name)
 {
     struct flock holder = {.l_type = F_RDLCK};
-    int descriptor = open(PATH_OF("%s/%s.lock", folder, name), O_RDONLY | O_CLOEXEC);
+    int descriptor = open(PATH_OF("%s/%s" GROUP_LOCK_ENDING, folder, name), O_RDONLY | O_CLOEXEC);
 
     if (descriptor < 0) {
         return false;

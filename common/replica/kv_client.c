@@ -3,6 +3,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/config.h"
+#include "common/log/group_folder.h"
 #include "common/log/log_words.h"
 #include "common/loop/runtime.h"
 #include "common/memory.h"
@@ -12,6 +13,8 @@
 #include "common/system/program.h"
 #include "common/term/command_prompt.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -190,11 +193,20 @@ static void add_status(struct kv_client *client, bool ok)
     }
 }
 
-/* Explains the refusal of a follower. Returns false if the reply names no leader. */
+/* Explains the refusal of a follower. Returns false if the reply names no leader. A client in a group's
+ * container returns to the host's shell, where the leader's address means nothing. */
 static bool add_way_to_leader(struct kv_client *client)
 {
-    return add_line(client, _("error: only the leader accepts SET: use --target "), "leader_address",
-                    false) ||
+    const char *refusal = _("error: only the leader accepts SET. Type EXIT, and then:");
+    char label[PATH_MAX];
+
+    if (config_text(GROUP_FOLDER_VARIABLE, NULL) != NULL) {
+        snprintf(label, sizeof label, "%s\n  %s run --rm prompt ", refusal,
+                 config_text("LAB_COMPOSE", "docker compose"));
+        return add_line(client, label, "leader", false);
+    }
+    snprintf(label, sizeof label, "%s\n  %s client --target ", refusal, program_invocation_name);
+    return add_line(client, label, "leader_address", false) ||
            add_line(client, _("error: only the leader accepts SET: send it to the node named "), "leader",
                     false);
 }

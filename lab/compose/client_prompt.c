@@ -5,6 +5,7 @@
 #include "common/system/file.h"
 #include "lab/base/arguments.h"
 #include "lab/compose/group_log.h"
+#include "lab/compose/manifest.h"
 #include "lab/plan/run_programs.h"
 
 #include <errno.h>
@@ -20,12 +21,31 @@ struct node {
     char address[256]; /* or "" */
 };
 
+/* Appends "NAME=ADDRESS" for each node, with spaces between. Paxos and the chat have that list in LAB_NODES.
+ */
+static void list_nodes(const char *folder, const struct part_plan *plan, struct buffer *list)
+{
+    struct arguments nodes = {0};
+    char room[PATH_MAX];
+
+    if (plan->users != USERS_GRPC) {
+        buffer_add_string(list, config_text("LAB_NODES", ""));
+        return;
+    }
+    manifest_read_nodes(folder, &nodes);
+    for (size_t i = 0; i < nodes.count; i++) {
+        const char *target = manifest_find_target(folder, plan, nodes.items[i], room);
+        buffer_add_format(list, "%s=%s ", nodes.items[i], target != NULL ? target : "");
+    }
+    arguments_free(&nodes);
+}
+
 /* `wanted` is the name of a node or of its container. NULL selects the first node. */
-static int find_node(const char *wanted, struct node *node, struct error *error)
+static int find_node(struct text list, const char *wanted, struct node *node, struct error *error)
 {
     struct buffer names = {0};
 
-    for (struct text rest = text_of(config_text("LAB_NODES", "")); rest.length > 0;) {
+    for (struct text rest = list; rest.length > 0;) {
         struct text entry = text_take(&rest, ' ');
         text_copy(node->name, sizeof node->name, text_take(&entry, '='));
         text_copy(node->address, sizeof node->address, entry);
@@ -36,26 +56,33 @@ static int find_node(const char *wanted, struct node *node, struct error *error)
         buffer_add_format(&names, "%s%s", names.length > 0 ? ", " : "", node->name);
     }
     if (names.length == 0) {
-        error_set(error, ERROR_CONFIG, "LAB_NODES is not set: this command runs only as a Compose service");
+        group_report_not_running(error);
     } else {
         error_set(error, ERROR_CONFIG, "the node must be one of %s", buffer_string(&names));
     }
     buffer_free(&names);
-    return ERROR_CONFIG;
+    return error->code;
 }
 
-static int add_target(struct arguments *words, const char *wanted, struct error *error)
+static int add_target(struct arguments *words, const struct part_plan *plan, const char *wanted,
+                      struct error *error)
 {
     const char *folder = group_log_folder(error);
+    struct buffer list = {0};
     struct node node = {0};
 
-    if (folder == NULL || find_node(wanted, &node, error) != 0 ||
-        group_check_member(folder, node.name, error) != 0) {
+    if (folder == NULL) {
         return error->code;
     }
-    if (node.address[0] == '\0') {
+    list_nodes(folder, plan, &list);
+    int code = find_node(buffer_text(&list), wanted, &node, error);
+    buffer_free(&list);
+    if (code != 0 || group_check_member(folder, node.name, error) != 0) {
+        return error->code;
+    }
+    if (part_is_chat(plan)) {
         fputs(_("In the chat, the broker chooses the server for each request.\n"), stderr);
-    } else {
+    } else if (node.address[0] != '\0') {
         arguments_add(words, LIST_OF("--target", node.address));
     }
     return 0;
@@ -72,7 +99,7 @@ static int add_arguments(struct arguments *words, const struct part_plan *plan, 
         return 0;
     }
     arguments_add(words, LIST_OF("client"));
-    if ((node != NULL || plan->users == USERS_GRPC) && add_target(words, node, error) != 0) {
+    if ((node != NULL || plan->users == USERS_GRPC) && add_target(words, plan, node, error) != 0) {
         return error->code;
     }
     arguments_add(words, (const char *const *)(node != NULL ? given + 1 : given));

@@ -19,11 +19,8 @@ struct containers {
     const struct part_plan *plan;
     const char *folder; /* the group's */
     const char *out;
-    char **names; /* of all replicas, whether they run or not */
-    size_t name_count;
-    const char *targets[RACE_REPLICAS_MAX]; /* where a client reaches each of them */
-    size_t target_count;
-    struct arguments members; /* the replicas, and all others */
+    struct arguments replicas; /* their names, whether they run or not */
+    struct arguments members;  /* the replicas, and all others */
     struct run_host host;
     struct group_log log;
     struct readiness readiness;
@@ -40,6 +37,7 @@ struct containers {
     /* Private. */
 
     struct writer writers[RACE_WRITES];
+    char targets[RACE_WRITES][PATH_MAX];
     char accounts[16]; /* the ACCOUNTS that the chat's servers have logged, or "" */
 };
 

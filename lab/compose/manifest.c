@@ -1,7 +1,9 @@
 #include "lab/compose/manifest.h"
 
 #include "common/config.h"
+#include "common/log/group_folder.h"
 #include "common/system/file.h"
+#include "lab/compose/group_log.h"
 #include "lab/plan/run_programs.h"
 
 #include <openssl/sha.h>
@@ -33,17 +35,67 @@ int manifest_write(const char *folder, const struct arguments *members, struct e
     return 0;
 }
 
+static void add_names(struct arguments *names, struct text list, char separator)
+{
+    while (list.length > 0) {
+        struct text name = text_take(&list, separator);
+        arguments_add(names, LIST_OF(STRING_OF("%.*s", (int)name.length, name.bytes)));
+    }
+}
+
 void manifest_read_members(const char *folder, struct arguments *members)
 {
     struct buffer names = {0};
 
     file_read(PATH_OF("%s/" MEMBERS_FILE, folder), FILE_MAX, &names);
-    for (struct text rest = buffer_text(&names); rest.length > 0;) {
-        struct text name = text_take(&rest, '\n');
-        arguments_add(members, LIST_OF(STRING_OF("%.*s", (int)name.length, name.bytes)));
-    }
+    add_names(members, buffer_text(&names), '\n');
     buffer_free(&names);
 }
+
+/* ---- what the nodes say of themselves ---- */
+
+/* Returns the value of a variable in the lock file of that member. It lies in `content`, and may be empty. */
+static struct text read_variable(const char *folder, const char *member, const char *name,
+                                 struct buffer *content)
+{
+    buffer_clear(content);
+    file_read(PATH_OF("%s/%s" GROUP_LOCK_ENDING, folder, member), FILE_MAX, content);
+    for (struct text rest = buffer_text(content); rest.length > 0;) {
+        struct text line = text_take(&rest, '\n');
+        if (text_is(text_take(&line, '='), name)) {
+            return line;
+        }
+    }
+    return text_of("");
+}
+
+void manifest_read_nodes(const char *folder, struct arguments *nodes)
+{
+    struct arguments running = {0};
+    struct buffer content = {0};
+
+    group_list_running(folder, &running);
+    for (size_t i = 0; i < running.count && nodes->count == 0; i++) {
+        add_names(nodes, read_variable(folder, running.items[i], "MEMBERS", &content), ',');
+    }
+    buffer_free(&content);
+    arguments_free(&running);
+}
+
+const char *manifest_find_target(const char *folder, const struct part_plan *plan, const char *node,
+                                 char room[PATH_MAX])
+{
+    struct buffer content = {0};
+
+    if (plan->users == USERS_TYPE) {
+        return path_format(room, "%s/%s.fifo", folder, node);
+    }
+    text_copy(room, PATH_MAX, read_variable(folder, node, "TARGET", &content));
+    buffer_free(&content);
+    return room[0] != '\0' ? room : NULL;
+}
+
+/* ---- the sources ---- */
 
 static bool has_checksum(const char *path, struct text checksum)
 {

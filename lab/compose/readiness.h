@@ -14,6 +14,7 @@ struct readiness {
     const struct arguments *members;
     int64_t printed_us;  /* the time of the members' latest line above the level debug, logged or due */
     bool has_set_clocks; /* the chat has finished a round of Berkeley's algorithm */
+    bool has_old_data;   /* a member has found the writes of an earlier start */
 
     /* Private. */
 

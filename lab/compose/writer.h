@@ -1,5 +1,5 @@
-/* Sends one client's writes in the Compose demo. It types them into the part's client program. Parte 1 has no
- * such program, so there it types into a node's PROMPT_FIFO. */
+/* Sends one client's writes in the Compose demo, and in the guide's race. It types them into the part's
+ * client program. Parte 1 has no such program, so there it types into a node's PROMPT_FIFO. */
 #ifndef ORDEM_WRITER_H
 #define ORDEM_WRITER_H
 

@@ -30,9 +30,15 @@ class Folder(tempfile.TemporaryDirectory):
         names = {event["node"] for event in self.events("start")}
         (self.path / "members").write_text("".join(f"{name}\n" for name in sorted(names)))
 
-    def arguments(self, part, replicas, targets):
-        options = [word for target in targets for word in ("--target", target)]
-        return ["race", part, *replicas, "--out", f"{self.name}/report", *options]
+    def name_targets(self, nodes, targets):
+        """As their variables do under Compose. Here, a node chooses its port only at its start."""
+        for node, target in zip(nodes, targets):
+            (self.path / f"{node}.lock").write_text(f"MEMBERS={','.join(nodes)}\nTARGET={target}\n")
+
+    def arguments(self, part, replicas, targets=()):
+        """The demo finds replicas that have a target by itself."""
+        self.name_targets(replicas, targets)
+        return ["race", part, *([] if targets else replicas), "--out", f"{self.name}/report"]
 
     def race(self, part, replicas, targets=(), is_served=True, **settings):
         """Runs the demo, and returns its screen. With `is_served=False`, writes may get no answer."""
@@ -55,12 +61,12 @@ class Multicast:
         return self.group.start(name, PROMPT_FIFO=f"{self.folder.name}/{name}.fifo")
 
     def race(self, **settings):
-        return self.folder.race("parte1", NODES, self.fifos, **settings)
+        return self.folder.race("parte1", [], **settings)
 
 
 @contextlib.contextmanager
 def multicast(**settings):
-    with Folder() as folder, Group(**folder.settings, **settings) as group:
+    with Folder() as folder, Group(**folder.settings, MEMBERS=",".join(NODES), **settings) as group:
         yield Multicast(folder, group)
 
 

@@ -12,6 +12,7 @@ from group_folder import NODES, Folder
 from ordem import environment_without, program, wait_until
 
 PREFIX = "cluster-store-1  | "  # Compose's longest
+PARTE4 = ["leader", "follower1", "follower2"]
 AGREE = "✓ the replicas agree on x"
 DIFFER = "✗ the replicas differ on x: same writes, different orders"
 
@@ -22,14 +23,14 @@ class Guide:
     def __init__(self, folder, *arguments, lab_path=None, **settings):
         self.folder, self.locks, self.deliveries = folder, {}, {}
         self.path = folder.path / "guide.txt"
-        environment = environment_without("LOG_", "LAG_", "PORT") | folder.settings | settings
+        environment = environment_without("LOG_", "LAG_", "PORT", "RACE") | folder.settings | settings
         with open(self.path, "w") as out:
             self.process = subprocess.Popen(
                 [lab_path or program("lab"), "guide", *arguments], env=environment, stdout=out
             )
 
     def __enter__(self):
-        wait_until((self.folder.path / "members").exists, "the guide's start")
+        wait_until((self.folder.path / "guide.lock").exists, "the guide's start")
         return self
 
     def __exit__(self, *_):
@@ -75,9 +76,10 @@ class Guide:
         with open(self.folder.path / name, "a") as file:
             file.write("".join(json.dumps(start | event, separators=(",", ":")) + "\n" for event in events))
 
-    def start(self, *names):
+    def start(self, *names, members=()):
         for name in names:
             self.locks[name] = open(self.folder.path / f"{name}.lock", "w")
+            print("MEMBERS=" + ",".join(members), file=self.locks[name], flush=True)
             fcntl.lockf(self.locks[name], fcntl.LOCK_EX)
             self.deliveries[name] = 0
         self.log(*({"node": name, "event": event} for name in names for event in ("start", "ready")))
@@ -115,11 +117,18 @@ class Guide:
 
 
 @contextlib.contextmanager
-def played(arguments=("parte1", *NODES), **settings):
-    """A guide that has printed its steps."""
-    with Folder() as folder, Guide(folder, *arguments, **settings) as guide:
-        members = (folder.path / "members").read_text().split()
-        guide.start(*members)
+def played(arguments=("parte1", *NODES), has_old_data=False, **settings):
+    """A guide that has printed its steps, without a race. With no names, it learns them from the nodes."""
+    part, *members = (word for word in arguments if word != "--short")
+    with Folder() as folder, Guide(folder, *arguments, RACE="no", **settings) as guide:
+        if members:
+            guide.start(*members)
+        elif part == "parte4":
+            guide.start(*PARTE4, members=PARTE4)
+        else:
+            guide.start(*["sequencer"] * (part == "parte3"), *NODES, members=NODES)
+        if has_old_data:
+            guide.log({"node": list(guide.locks)[-1], "event": "recover", "from": "disk", "installed_seq": 2})
         guide.elect("proposer-1" if "proposer-1" in members else "server1")
         guide.steps()
         yield guide

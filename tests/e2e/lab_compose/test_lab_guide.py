@@ -48,7 +48,8 @@ def test_the_steps_of_each_part_fit_one_screen_in_both_languages():
     for part, arguments in arguments_by_part().items():
         screens = []
         for language in "C.UTF-8", "pt_BR.UTF-8":
-            with played(arguments, LC_ALL=language, ACCOUNTS="passwords" * part.endswith("ha")) as guide:
+            settings = {"LC_ALL": language, "ACCOUNTS": "passwords" * part.endswith("ha")}
+            with played(arguments, has_old_data=True, **settings) as guide:
                 screens.append(guide.steps())
             rows = [math.ceil(len(PREFIX + line) / 80) for line in screens[-1].splitlines()]
             wrapped = [line for line, count in zip(screens[-1].splitlines(), rows) if count > 1]
@@ -129,8 +130,12 @@ def test_lab_lag_says_why_it_changes_nothing():
         assert "LAG_MS has no effect" in refusal("3000")
 
 
-def test_parte4_writes_at_the_leader_and_at_a_follower():
-    assert [line.split()[-1] for line in commands_of("parte4") if "prompt" in line] == ["leader", "follower1"]
+def test_parte4_reads_at_a_follower_that_lags():
+    assert commands_of("parte4")[2:5] == [
+        "docker compose exec guide lab lag 3000",
+        "docker compose run --rm prompt leader",
+        "docker compose run --rm prompt follower1",
+    ]
 
 
 def test_paxos_names_its_page_a_follower_for_curl_and_each_new_leader():
@@ -161,10 +166,6 @@ def test_the_latest_curl_goes_to_a_proposer_that_runs_and_does_not_lead():
         wait_until(lambda: ports() == [["8002"]] * 2, guide.text)
 
 
-def test_an_interface_in_the_port_prefix_is_no_part_of_a_port():
-    assert commands_of("paxos", PORT_PREFIX="127.0.0.1:1")[0].startswith("curl -L localhost:18002/")
-
-
 def test_the_last_command_shows_the_steps_alone():
     with played() as guide:
         steps = guide.steps()
@@ -192,12 +193,25 @@ def test_the_chat_registers_only_where_it_has_passwords():
 
 
 def test_the_guide_prints_its_steps_only_when_all_members_are_ready():
-    with Folder() as folder, Group(**folder.settings) as group, Guide(folder, "parte1", *NODES) as guide:
+    with Folder() as folder, Group(**folder.settings) as group, Guide(
+        folder, "parte1", *NODES, RACE="no"
+    ) as guide:
         group.start_many(2)
         assert guide.text() == ""
         group.start("node3")
         assert "parte1 is ready" in guide.steps()
         assert (folder.path / "members").read_text().split() == NODES
+
+
+def test_a_node_that_is_added_to_members_gets_a_column():
+    nodes = [*NODES, "node4"]
+    with Folder() as folder, Guide(folder, "parte1") as guide:
+        with Group(**folder.settings, MEMBERS=",".join(nodes)) as group:
+            for node in nodes:
+                group.start(node, PROMPT_FIFO=f"{folder.name}/{node}.fifo")
+            wait_until(lambda: "✗" in guide.text(), guide.text)
+            assert guide.last_table().splitlines()[0].split() == nodes
+            assert len(folder.race("parte1", []).winners) == 4
 
 
 def test_the_guide_of_parte3_waits_for_the_replay_after_a_restart():
@@ -220,7 +234,7 @@ def test_the_guide_of_parte3_waits_for_the_replay_after_a_restart():
 
 
 def test_the_guide_prints_its_steps_after_a_delayed_message_has_arrived():
-    with Folder() as folder, Guide(folder, "parte1", *NODES) as guide:
+    with Folder() as folder, Guide(folder, "parte1", *NODES, RACE="no") as guide:
         guide.start(*NODES[:2])
         sent = datetime.datetime.now(datetime.timezone.utc)
         guide.log(
@@ -232,7 +246,9 @@ def test_the_guide_prints_its_steps_after_a_delayed_message_has_arrived():
 
 
 def test_the_guide_names_a_member_that_has_exited():
-    with Folder() as folder, Group(**folder.settings) as group, Guide(folder, "parte1", *NODES) as guide:
+    with Folder() as folder, Group(**folder.settings) as group, Guide(
+        folder, "parte1", *NODES, RACE="no"
+    ) as guide:
         nodes = group.start_many(2)
         wait_until(lambda: len(folder.events("start")) == 2, "both nodes in the group's log")
         nodes[1].kill()

@@ -32,7 +32,7 @@ def race_of_parte3(guide, names=NODES):
 
 # Tier: edit
 def test_after_the_demo_of_parte1_the_guide_shows_the_order_and_the_loss():
-    with multicast() as group, Guide(group.folder, "parte1", *NODES) as guide:
+    with multicast() as group, Guide(group.folder, "parte1", RACE="no") as guide:
         guide.steps()
         group.race()
         guide.ends_with(

@@ -237,7 +237,7 @@ def test_the_learners_of_paxos_agree_across_a_failover():
         folder.list_members()
         proposers = cluster.environment()["PROPOSERS"]
         screen = folder.race("paxos", ["learner-1", "learner-2"], PROPOSERS=proposers)
-        assert screen.shows_lesson("paxos") and "core play paxos --short" in screen.text, screen
+        assert screen.shows_lesson("paxos") and "cd short && docker compose up" in screen.text, screen
         assert len(folder.events("invoke")) >= 3  # the prompts log into the group, too
 
         stop_all(cluster.all())
@@ -364,12 +364,10 @@ def test_the_prompt_of_parte1_shows_answers_and_leaves_the_node_running():
 def test_the_prompt_of_a_part_with_a_client_reaches_the_named_node():
     with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
         nodes, targets = start_nodes(store)
-        listed = " ".join(f"{name}={target}" for name, target in zip(NODES, targets))
+        folder.name_targets(NODES, targets)
 
         def prompt(*arguments):
-            return lab(
-                "client", "parte2", *arguments, input=b"SET x 1\n", LAB_NODES=listed, **folder.settings
-            )
+            return lab("client", "parte2", *arguments, input=b"SET x 1\n", **folder.settings)
 
         for arguments, node in ([], "node1"), (["--wait"], "node1"), (["node3", "--wait"], "node3"):
             status, out, err = prompt(*arguments)
@@ -389,7 +387,7 @@ def test_a_signal_restores_the_network_and_a_second_demo_is_refused():
     with multicast() as group:
         folder = group.folder
         group.nodes[0].process.send_signal(signal.SIGSTOP)  # the demo then waits for this node
-        command = [program("lab"), *folder.arguments("parte1", NODES, group.fifos)]
+        command = [program("lab"), *folder.arguments("parte1", [])]
         with subprocess.Popen(command, env=os.environ | folder.settings, stdout=subprocess.DEVNULL) as demo:
             wait_until(folder.faults.exists, "the bad network")
             demo.send_signal(signal.SIGSTOP)
@@ -411,7 +409,7 @@ def test_without_a_group_the_commands_say_how_to_start_one():
     for arguments in (
         ["race"],
         ["race", "parte9", "node1", "--out", "nowhere"],
-        ["guide", "parte1"],
+        ["guide", "parte9"],
         ["client", "parte1"],
     ):
         status, _, err = lab(*arguments)
