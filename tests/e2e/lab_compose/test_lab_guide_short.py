@@ -107,9 +107,9 @@ def test_each_short_folder_gives_its_guide_the_names_of_its_members():
     for file in files:
         text = file.read_text()
         part, *members = re.search(r"command: guide (.*)", text)[1].replace(" --short", "").split()
-        assert file.parents[1].name.startswith(part) and members == re.findall(r"NODE_ID: (\w+)", text), file
-        if part not in ("paxos", "parte5"):  # their programs know the names
-            assert re.search(r"MEMBERS: (.*)", text)[1].split(",") == members[-3:], file
+        members = members or re.search(r"MEMBERS: (.*)", text)[1].split(",")
+        started = [name for name in re.findall(r"NODE_ID: (\w+)", text) if name != "sequencer"]
+        assert file.parents[1].name.startswith(part) and members == started, file
 
 
 if __name__ == "__main__":
