@@ -8,12 +8,13 @@
  *
  * It does not guarantee: recognising a command that is repeated after RECENT_MAX others.
  *
- * To break it: in sequencer_receive, remove the `if` that calls recent_find. After a crash the broker
+ * To break it: in sequencer_receive, remove the `if` that calls ids_find. After a crash the broker
  * delivers commands again, and they get a second number: `build/lab try parte3 --rule
  * parte3-sequencer/sequencer.c`. To undo the edit: `git restore parte3-sequencer/sequencer.c`. */
 #include "sequencer.h"
 
 #include "common/invariant.h"
+#include "common/replica/ids.h"
 
 void sequencer_init(struct sequencer *sequencer)
 {
@@ -25,13 +26,13 @@ void sequencer_remember(struct sequencer *sequencer, const struct message *messa
     if (message->seq >= sequencer->next_seq) {
         sequencer->next_seq = message->seq + 1;
     }
-    recent_add(&sequencer->ordered, message->message_uuid, message->seq);
+    ids_add(&sequencer->ordered, message, message->seq);
     INVARIANT(sequencer->next_seq > message->seq); /* a number that was given out is never given out again */
 }
 
 void sequencer_receive(struct sequencer *sequencer, struct message *command, struct actions *out)
 {
-    if (recent_find(&sequencer->ordered, command->message_uuid, NULL)) {
+    if (ids_find(&sequencer->ordered, command, NULL)) {
         actions_add(out, ACTION_DISCARD, command);
         return;
     }

@@ -13,7 +13,8 @@
 struct recent_entry {
     uint8_t uuid[16];
     int64_t number;
-    uint32_t next; /* the next entry of the same bucket */
+    uint32_t digest; /* 0 if there is none */
+    uint32_t next;   /* the next entry of the same bucket */
 };
 
 static size_t bucket_of(const struct recent *recent, const uint8_t uuid[16])
@@ -59,7 +60,7 @@ static void grow(struct recent *recent)
     }
 }
 
-void recent_add(struct recent *recent, struct text uuid, int64_t number)
+void recent_put(struct recent *recent, struct text uuid, int64_t number, uint32_t digest)
 {
     uint8_t bytes[16];
 
@@ -70,6 +71,7 @@ void recent_add(struct recent *recent, struct text uuid, int64_t number)
     uint32_t known = *find_link(recent, bytes);
     if (known != 0) {
         recent->ring[known - 1].number = number;
+        recent->ring[known - 1].digest = digest;
         return;
     }
     uint32_t place = (uint32_t)(recent->added % recent->size) + 1;
@@ -80,22 +82,42 @@ void recent_add(struct recent *recent, struct text uuid, int64_t number)
     recent->added++;
     memcpy(entry->uuid, bytes, sizeof bytes);
     entry->number = number;
+    entry->digest = digest;
     link_entry(recent, place);
 }
 
-bool recent_find(const struct recent *recent, struct text uuid, int64_t *number)
+void recent_add(struct recent *recent, struct text uuid, int64_t number)
+{
+    recent_put(recent, uuid, number, 0);
+}
+
+static const struct recent_entry *find_entry(const struct recent *recent, struct text uuid)
 {
     uint8_t bytes[16];
 
     if (recent->ring == NULL) {
-        return false;
+        return NULL;
     }
     uuid_to_bytes(uuid, bytes);
     uint32_t known = *find_link(recent, bytes);
-    if (known != 0 && number != NULL) {
-        *number = recent->ring[known - 1].number;
+    return known != 0 ? &recent->ring[known - 1] : NULL;
+}
+
+bool recent_find(const struct recent *recent, struct text uuid, int64_t *number)
+{
+    const struct recent_entry *entry = find_entry(recent, uuid);
+
+    if (entry != NULL && number != NULL) {
+        *number = entry->number;
     }
-    return known != 0;
+    return entry != NULL;
+}
+
+uint32_t recent_digest(const struct recent *recent, struct text uuid)
+{
+    const struct recent_entry *entry = find_entry(recent, uuid);
+
+    return entry != NULL ? entry->digest : 0;
 }
 
 size_t recent_count(const struct recent *recent)
@@ -119,7 +141,8 @@ struct uuid recent_at(const struct recent *recent, size_t index, int64_t *number
     return uuid_format(entry->uuid);
 }
 
-bool recent_has_number(const struct recent *recent, int64_t number)
+/* Returns the index of the entry with this number, or SIZE_MAX. */
+static size_t find_number(const struct recent *recent, int64_t number)
 {
     size_t low = 0;
     size_t high = recent_count(recent);
@@ -128,7 +151,7 @@ bool recent_has_number(const struct recent *recent, int64_t number)
         size_t middle = low + (high - low) / 2;
         int64_t found = entry_at(recent, middle)->number;
         if (found == number) {
-            return true;
+            return middle;
         }
         if (found < number) {
             low = middle + 1;
@@ -136,56 +159,94 @@ bool recent_has_number(const struct recent *recent, int64_t number)
             high = middle;
         }
     }
-    return false;
+    return SIZE_MAX;
+}
+
+bool recent_has_number(const struct recent *recent, int64_t number)
+{
+    return find_number(recent, number) != SIZE_MAX;
+}
+
+/* ---- lists ---- */
+
+static void write_entry(const struct recent_entry *entry, struct buffer *out)
+{
+    const struct uuid uuid = uuid_format(entry->uuid);
+
+    buffer_add_string(out, uuid.text);
+    buffer_add_char(out, ':');
+    buffer_add_int(out, entry->number);
+    if (entry->digest != 0) {
+        buffer_add_char(out, ':');
+        buffer_add_int(out, entry->digest);
+    }
+}
+
+void recent_write_last(const struct recent *recent, size_t most, struct buffer *out)
+{
+    size_t count = recent_count(recent);
+    size_t first = count > most ? count - most : 0;
+
+    for (size_t i = first; i < count; i++) {
+        if (i > first) {
+            buffer_add_char(out, ' ');
+        }
+        write_entry(entry_at(recent, i), out);
+    }
 }
 
 void recent_write(const struct recent *recent, struct buffer *out)
 {
-    for (size_t i = 0; i < recent_count(recent); i++) {
-        int64_t number;
-        struct uuid uuid = recent_at(recent, i, &number);
-        if (i > 0) {
-            buffer_add_char(out, ' ');
-        }
-        buffer_add_string(out, uuid.text);
-        buffer_add_char(out, ':');
-        buffer_add_int(out, number);
+    recent_write_last(recent, RECENT_MAX, out);
+}
+
+void recent_write_number(const struct recent *recent, int64_t number, struct buffer *out)
+{
+    size_t index = find_number(recent, number);
+
+    if (index != SIZE_MAX) {
+        write_entry(entry_at(recent, index), out);
     }
 }
 
 /* Removes the first entry from `list`. Returns false if that entry is invalid, or the list is empty. */
-static bool take_entry(struct text *list, struct text *uuid, int64_t *number)
+static bool take_entry(struct text *list, struct text *uuid, int64_t *number, int64_t *digest)
 {
     struct text entry = text_take(list, ' ');
 
     *uuid = text_take(&entry, ':');
-    return uuid_is_valid(*uuid) && text_to_int(entry, 0, INT64_MAX, number);
+    *digest = 0;
+    return uuid_is_valid(*uuid) && text_to_int(text_take(&entry, ':'), 0, INT64_MAX, number) &&
+           (entry.length == 0 || text_to_int(entry, 1, UINT32_MAX, digest));
 }
 
 bool recent_is_list(struct text list)
 {
     struct text uuid;
-    int64_t number;
+    int64_t number, digest;
 
     while (list.length > 0) {
-        if (!take_entry(&list, &uuid, &number)) {
+        if (!take_entry(&list, &uuid, &number, &digest)) {
             return false;
         }
     }
     return true;
 }
 
+void recent_merge(struct recent *recent, struct text list)
+{
+    struct text uuid;
+    int64_t number, digest;
+
+    while (list.length > 0 && take_entry(&list, &uuid, &number, &digest)) {
+        recent_put(recent, uuid, number, (uint32_t)digest);
+    }
+}
+
 void recent_restore(struct recent *recent, struct text list)
 {
-    struct recent restored = {0};
-    struct text uuid;
-    int64_t number;
-
-    while (list.length > 0 && take_entry(&list, &uuid, &number)) {
-        recent_add(&restored, uuid, number);
-    }
     recent_free(recent);
-    *recent = restored;
+    recent_merge(recent, list);
 }
 
 void recent_free(struct recent *recent)

@@ -22,8 +22,14 @@ struct recent {
     uint64_t added;
 };
 
-/* Stores a valid UUID with a number. If the UUID is known, only its number changes. */
+/* Stores a valid UUID with a number. If the UUID is known, it keeps its place. */
 void recent_add(struct recent *recent, struct text uuid, int64_t number);
+
+/* The same, with a digest of the command's content. 0 means none, as with recent_add. */
+void recent_put(struct recent *recent, struct text uuid, int64_t number, uint32_t digest);
+
+/* Returns 0 if the UUID is unknown, or has no digest. */
+uint32_t recent_digest(const struct recent *recent, struct text uuid);
 
 /* True if the UUID is known; stores its number unless `number` is NULL. */
 bool recent_find(const struct recent *recent, struct text uuid, int64_t *number);
@@ -36,13 +42,19 @@ size_t recent_count(const struct recent *recent);
 /* Returns the UUID at `index`, and stores its number. The oldest entry has index 0. */
 struct uuid recent_at(const struct recent *recent, size_t index, int64_t *number);
 
-/* Appends all entries as a list, oldest first: "UUID:NUMBER UUID:NUMBER". No number may be negative. */
+/* Appends all entries as a list, oldest first: "UUID:NUMBER UUID:NUMBER:DIGEST". No number may be negative.
+ */
 void recent_write(const struct recent *recent, struct buffer *out);
+
+/* These append a shorter list: the newest entries, and the entry that recent_has_number would find. */
+void recent_write_last(const struct recent *recent, size_t most, struct buffer *out);
+void recent_write_number(const struct recent *recent, int64_t number, struct buffer *out);
 
 /* True if the text is such a list. An empty text is an empty list. */
 bool recent_is_list(struct text list);
 
-/* Replaces all entries by those of a valid list. */
+/* The first adds the entries of a valid list. The second replaces all entries by them. */
+void recent_merge(struct recent *recent, struct text list);
 void recent_restore(struct recent *recent, struct text list);
 
 /* Frees the memory and leaves the table empty. */

@@ -74,6 +74,8 @@ struct kv_service {
     uint8_t random[KV_SERVICE_UUIDS][16];
     size_t random_left;
 
+    const char *refusal; /* unless it is NULL, each valid request gets this error; not owned */
+
     /* Called with the command of each valid request; take a reference to keep it. Answer the call exactly
      * once, now or later, with kv_call_reply or grpc_call_fail. */
     void (*on_request)(struct kv_service *, struct grpc_call *, struct message *message, bool wait);

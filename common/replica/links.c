@@ -192,8 +192,8 @@ int links_open(struct links *links, const struct amqp_step *publisher, size_t pu
             return code;
         }
     }
-    links->consumer.second_name = links->sends_under_lock ? "publisher" : NULL;
-    return amqp_link_open(&links->consumer, links->loop, links->log, "consumer", &links->amqp, consumer,
+    const char *name = links->sends_under_lock ? "both" : "consumer";
+    return amqp_link_open(&links->consumer, links->loop, links->log, name, &links->amqp, consumer,
                           consumer_count, error);
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/base/random.h"
 #include "common/base/words.h"
+#include "common/replica/ids.h"
 #include "common/stamp.h"
 
 struct text replica_snapshot(struct replica *replica)
@@ -49,7 +50,7 @@ void replica_install(struct replica *replica, const struct recovery_note *note)
 
 void replica_deliver(struct replica *replica, const struct message *message)
 {
-    struct request *request = requests_find(&replica->requests, message);
+    struct request *request = requests_find_same(&replica->requests, message);
     struct kv_reply reply = {.ok = true,
                              .message = N_("applied here"),
                              .seq = message->seq,
@@ -60,7 +61,7 @@ void replica_deliver(struct replica *replica, const struct message *message)
         return;
     }
     uint64_t ordem_local = kv_store_apply(&replica->store, message);
-    recent_add(&replica->applied, message->message_uuid, message->seq);
+    ids_add(&replica->applied, message, message->seq);
     replica->applied_seq = message->seq;
     event_deliver(&replica->shell.log, message, ordem_local,
                   logs_store ? replica_snapshot(replica) : (struct text){0});
@@ -74,9 +75,12 @@ bool replica_is_repeat(struct replica *replica, const struct message *message)
     if (message->command_type == COMMAND_RULE) {
         return false;
     }
+    if (!stamp_has_fields(message->stamp)) {
+        return ids_find(&replica->applied, message, NULL);
+    }
     bool is_applied = recent_find(&replica->applied, message->message_uuid, NULL);
     struct text sender = message_last_sender(message);
-    if (!stamp_has_fields(message->stamp) || text_is(sender, replica->shell.id)) {
+    if (text_is(sender, replica->shell.id)) {
         return is_applied;
     }
     const uint64_t hashes[] = {random_mix(random_hash(message->message_uuid), random_hash(sender)),
@@ -104,7 +108,7 @@ static void answer_installed(struct replica *replica, struct request *request)
 {
     struct kv_reply reply = {.ok = true, .message = KV_APPLIED_ALREADY, .seq = request->seq};
 
-    recent_add(&replica->applied, request->message->message_uuid, request->seq);
+    ids_add(&replica->applied, request->message, request->seq);
     if (request->wait && request->call != NULL) {
         request_reply(request, reply);
     }
@@ -112,7 +116,7 @@ static void answer_installed(struct replica *replica, struct request *request)
 
 void replica_record_seq(struct replica *replica, const struct message *message, int64_t installed_seq)
 {
-    struct request *request = requests_find(&replica->requests, message);
+    struct request *request = requests_find_same(&replica->requests, message);
 
     if (request != NULL) {
         request->seq = message->seq;
@@ -132,14 +136,35 @@ void replica_answer_installed(struct replica *replica, int64_t seq)
     }
 }
 
+/* A read changes nothing, so its id matters only while another command with that id waits for its answer. */
+static bool reuses_id(const struct replica *replica, const struct message *message, bool wait)
+{
+    const struct request *request = requests_find(&replica->requests, message);
+    bool is_taken = request != NULL && ids_digest(request->message) != ids_digest(message);
+
+    if (!command_is_write(message->command_type)) {
+        return is_taken && (wait || request->call != NULL);
+    }
+    if (is_taken || ids_find(&replica->applied, message, NULL)) {
+        return is_taken;
+    }
+    return request == NULL &&
+           (ids_is_reused(&replica->applied, message) || ids_is_reused(&replica->submitted, message));
+}
+
 bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const struct message *message,
                           bool wait)
 {
     struct request *request = requests_find(&replica->requests, message);
     struct kv_reply reply = kv_ok(NULL, NULL);
-    bool applied = recent_find(&replica->applied, message->message_uuid, &reply.seq);
     bool is_read = !command_is_write(message->command_type);
+    bool applied = is_read ? recent_find(&replica->applied, message->message_uuid, &reply.seq)
+                           : ids_find(&replica->applied, message, &reply.seq);
 
+    if (reuses_id(replica, message, wait)) {
+        requests_answer_call(&replica->requests, call, message, kv_error(REPLICA_ID_REUSED));
+        return true;
+    }
     if (request != NULL) {
         /* The retry takes over the pending request, with two exceptions that get their answer at once. */
         bool wait_is_over = wait && applied;
@@ -150,6 +175,9 @@ bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const
         }
     }
     if (request == NULL && !applied) {
+        if (!is_read) {
+            recent_put(&replica->submitted, message->message_uuid, 0, ids_digest(message));
+        }
         return false;
     }
     reply.message = applied ? KV_APPLIED_ALREADY : "read here already";

@@ -6,10 +6,14 @@
 #define ORDEM_REPLICA_H
 
 #include "common/base/recent.h"
+#include "common/base/words.h"
 #include "common/replica/kv_service.h"
 #include "common/replica/links.h"
 #include "common/replica/requests.h"
 #include "common/replica/shell.h"
+
+#define REPLICA_ID_REUSED                                                                                    \
+    N_("nothing was done: an earlier, different command has this message_uuid; give each command its own")
 
 struct replica {
     struct shell shell;
@@ -21,11 +25,14 @@ struct replica {
     uint16_t port; /* default of RPC_PORT */
     struct kv_service service;
     struct requests requests;
+    char queue_conflict[sizeof(struct error){0}.text]; /* the service's refusal while another program has the
+                                                          queue */
 
     struct kv_store store;
-    struct recent applied; /* commands in the store, with their seq */
-    struct recent copies;  /* received commands with a rule's own fields, by a hash of the whole message */
-    int64_t applied_seq;   /* parts 3 and 4: the number of the last of them */
+    struct recent applied;   /* commands in the store, with their seq */
+    struct recent submitted; /* writes that clients have sent to this node */
+    struct recent copies;    /* received commands with a rule's own fields, by a hash of the whole message */
+    int64_t applied_seq;     /* parts 3 and 4: the number of the last of them */
     struct buffer snapshot;
 
     /* Initialises the rule and opens the links, once the settings are read. */
@@ -51,7 +58,8 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
  * acknowledgement. From another node, such a message is a copy only if it has come before. */
 bool replica_is_repeat(struct replica *replica, const struct message *message);
 
-/* Handles a retry. Returns true, and takes over the call, if the command is already applied or pending. */
+/* Handles a retry, and refuses another command with a known id. Returns true, and takes over the call, in
+ * both cases. */
 bool replica_handle_retry(struct replica *replica, struct grpc_call *call, const struct message *message,
                           bool wait);
 

@@ -77,15 +77,15 @@ int replica_join(struct replica *replica, const struct amqp_step *target, bool l
     } else if (target != NULL) {
         publisher[publisher_count++] = *target;
     }
+    if (listens) { /* first, so that no note arrives if the broker refuses this consumer */
+        memcpy(&steps[count], commands, sizeof commands);
+        count += COUNT_OF(commands);
+    }
     if (links->group.control != NULL) {
         memcpy(&steps[count], notes, sizeof notes);
         count += COUNT_OF(notes);
     } else {
         publisher_count += list_member_queues(replica, &publisher[publisher_count]);
-    }
-    if (listens) {
-        memcpy(&steps[count], commands, sizeof commands);
-        count += COUNT_OF(commands);
     }
     links->consumer.on_delivery = on_delivery;
     links->faults.on_message = on_message;

@@ -52,6 +52,11 @@ static void on_state(struct links *links, const struct amqp_connection_state *st
 {
     struct replica *replica = container_of(links, struct replica, links);
 
+    /* This node would acknowledge writes that it never gets. */
+    replica->service.refusal = state->is_queue_taken ? replica->queue_conflict : NULL;
+    if (state->is_queue_taken) {
+        text_copy(replica->queue_conflict, sizeof replica->queue_conflict, text_of(state->reason));
+    }
     if (state->own_host != NULL) {
         kv_service_set_host(&replica->service, state->own_host);
     }
@@ -106,6 +111,7 @@ static void on_stop(struct shell *shell)
     kv_service_free(&replica->service);
     kv_store_free(&replica->store);
     recent_free(&replica->applied);
+    recent_free(&replica->submitted);
     recent_free(&replica->copies);
     buffer_free(&replica->snapshot);
     replica->on_stop(replica);

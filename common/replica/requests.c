@@ -2,6 +2,7 @@
 
 #include "common/base/container_of.h"
 #include "common/memory.h"
+#include "common/replica/ids.h"
 #include "common/system/clock.h"
 
 #include <stdlib.h>
@@ -56,6 +57,19 @@ struct request *requests_find(const struct requests *requests, const struct mess
     }
     HASH_FIND(hh, requests->by_uuid, message->message_uuid.bytes, message->message_uuid.length, request);
     return request;
+}
+
+struct request *requests_find_same(const struct requests *requests, const struct message *message)
+{
+    struct request *request = requests_find(requests, message);
+
+    if (request == NULL) {
+        return NULL;
+    }
+    /* A rule may change the value of the request's own message. */
+    bool is_own = text_equal(request->message->timestamp, message->timestamp) &&
+                  text_equal(request->message->sender_id, message->sender_id);
+    return is_own || ids_digest(request->message) == ids_digest(message) ? request : NULL;
 }
 
 void request_keep_local(struct request *request)
@@ -115,11 +129,23 @@ static void request_settle(struct request *request)
     }
 }
 
+/* True if a missing write would make this read report a key as unset. */
+static bool reads_absence(const struct requests *requests, const struct message *message)
+{
+    return message->command_type == COMMAND_PRINT ||
+           (message->command_type == COMMAND_GET && !kv_store_has(requests->store, message->key));
+}
+
 void requests_answer_call(struct requests *requests, struct grpc_call *call, const struct message *message,
                           struct kv_reply reply)
 {
     struct buffer snapshot = {0};
+    struct error why;
 
+    if (reply.ok && requests->lacks_commands != NULL && reads_absence(requests, message) &&
+        requests->lacks_commands(requests, &why)) {
+        reply = kv_error(why.text);
+    }
     if (reply.ok && message->command_type == COMMAND_GET) {
         reply.local_value = kv_store_get(requests->store, message->key);
     } else if (reply.ok && message->command_type == COMMAND_PRINT) {

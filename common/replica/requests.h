@@ -35,10 +35,16 @@ struct requests {
 
     /* The broker has answered a request's publish. `code` is that of amqp_publish.on_done. */
     void (*on_confirmed)(struct request *, int code);
+
+    /* Returns true if the store is known to lack commands, and explains that. May be NULL. */
+    bool (*lacks_commands)(struct requests *, struct error *why);
 };
 
-/* Returns the pending request for a command, or NULL. */
+/* Returns the pending request with a command's id, or NULL. */
 struct request *requests_find(const struct requests *requests, const struct message *message);
+
+/* The same, but NULL if that request is for another command, which reuses the id. */
+struct request *requests_find_same(const struct requests *requests, const struct message *message);
 
 /* Creates the request for a new command. If too many are pending, answers with an error and returns NULL. */
 struct request *requests_add(struct requests *requests, struct grpc_call *call, struct message *message,
@@ -56,7 +62,8 @@ bool request_reopen(struct request *request);
 /* Lets requests_answer_reads answer this read after REQUESTS_READ_MS. */
 void request_defer_read(struct request *request);
 
-/* Answers a call. An "ok" to a GET or PRINT gets the value or the snapshot from the store. */
+/* Answers a call. An "ok" to a GET or PRINT gets the value or the snapshot from the store. It becomes an
+ * error if the store lacks commands, unless the store has the key of the GET. */
 void requests_answer_call(struct requests *requests, struct grpc_call *call, const struct message *message,
                           struct kv_reply reply);
 

@@ -7,7 +7,7 @@
 
 #define SUMMARY_UNKNOWN (-1)
 
-/* Distinguishes stores that have the same epoch and last number. Each field may be SUMMARY_UNKNOWN. */
+/* Distinguishes stores that have the same epoch and last number. `digest` may be SUMMARY_UNKNOWN. */
 struct store_summary {
     int64_t skipped; /* Parte 3: how many commands the store lacks */
     int64_t digest;  /* a checksum: over the skipped gaps in Parte 3, and over the updates' ids in Parte 4 */

@@ -70,6 +70,40 @@ static bool gap_has_lasted(const struct node *node, uint64_t ms)
     return node->gap_seq == node->order.next_seq && node->gap_ms >= node->order.delay_ms + ms;
 }
 
+/* ---- reads at a store that lacks commands ---- */
+
+/* A command that is only late makes a read stale, and that is no error. So a gap must have lasted. An empty
+ * node has already let its reads wait. */
+static bool is_stuck(const struct node *node)
+{
+    bool has_gap = node->order.known_seq >= node->order.next_seq;
+    bool is_held = fault_watch_clock_is_stopped(&node->replica.links.faults.watch);
+
+    return has_gap && !is_held && gap_has_lasted(node, node->order.next_seq == 1 ? 0 : REQUESTS_READ_MS);
+}
+
+bool catch_up_lacks_commands(const struct node *node, struct error *why)
+{
+    int64_t skipped = node->replica.links.recovery.store.skipped;
+
+    if (skipped > 0) {
+        error_set(
+            why, ERROR_NETWORK,
+            "this replica has lost %lld of the commands, so it may lack keys: write the key again, or "
+            "start afresh: stop all processes and restart `lab broker`, or run `docker compose down -v`",
+            (long long)skipped);
+        return true;
+    }
+    if (is_stuck(node)) {
+        error_set(why, ERROR_NETWORK,
+                  "this replica lacks the commands from %lld on, so it may lack keys: try again when it has "
+                  "caught up; it waits 30 s for a process that has them",
+                  (long long)node->order.next_seq);
+        return true;
+    }
+    return false;
+}
+
 /* ---- recovering missing commands ---- */
 
 /* The number of the last command in the store. A wrong rule may count further than the numbers that exist.
@@ -104,35 +138,14 @@ void catch_up_ask(struct node *node)
                  summary_to_beat(node));
 }
 
-/* The sequencer answers only a repeated request. */
-static void ask_for_replay(struct node *node)
-{
-    catch_up_ask(node);
-    catch_up_ask(node);
-}
-
-/* The oldest command that the sequencer can replay. New commands may push a quarter of the history out before
- * a request reaches it. */
-static int64_t oldest_replayable(const struct node *node)
-{
-    return node->latest_seq + 1 - (history_length - history_length / 4);
-}
-
-/* Moves the rule on to its first held-back command, to the sequencer's history, or to the next
- * new command. The last two serve a sequencer before 1.10.0, which has no checkpoint. */
+/* Moves the rule on to its first held-back command. If it holds none, the next new command follows. */
 static void advance_past_gap(struct node *node)
 {
     struct order *order = &node->order;
     int64_t first = order->next_seq;
-    int64_t oldest = oldest_replayable(node);
 
-    if (oldest <= first || hold_back_first(&order->held, first) <= oldest) {
-        order_give_up(order, &node->actions);
-    }
-    if (order->next_seq < oldest) {
-        order_install(order, oldest - 1, &node->actions);
-        ask_for_replay(node);
-    } else if (order->next_seq == first && node->latest_seq >= first) {
+    order_give_up(order, &node->actions);
+    if (order->next_seq == first && node->latest_seq >= first) {
         order_install(order, node->latest_seq, &node->actions);
     }
 }
@@ -193,9 +206,6 @@ static bool is_useful(struct store_summary offered, struct store_summary own, in
     if (offered.skipped == 0) {
         return true;
     }
-    if (own.skipped == SUMMARY_UNKNOWN) {
-        return false; /* a node before 1.9.0 would take the store for complete */
-    }
     if (from_seq == REPAIR_SEQ) {
         return summary_is_better(offered, own);
     }
@@ -227,6 +237,7 @@ static void on_state(struct node *node, const struct recovery_note *note)
     if (repairs || order_install(&node->order, note->seq, &node->actions)) {
         *own = offered;
         replica_install(&node->replica, note);
+        recent_merge(&node->replica.applied, note->recent);
         replica_answer_installed(&node->replica, note->seq);
         if (offered.skipped > 0) {
             replica_log_loss(

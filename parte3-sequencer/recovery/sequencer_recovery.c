@@ -3,6 +3,7 @@
 #include "sequencer_recovery.h"
 
 #include "common/base/random.h"
+#include "common/replica/ids.h"
 
 #define RECONNECT_MS 6000 /* a node's longest pause between two attempts to connect */
 
@@ -52,7 +53,7 @@ bool sequencer_recovery_contradicts(const struct sequencer_recovery *recovery, c
     if (in_history != NULL && !text_equal(in_history->message_uuid, own->message_uuid)) {
         return true;
     }
-    return !recent_find(&recovery->rule->ordered, own->message_uuid, &seq) || seq != own->seq;
+    return !ids_find(&recovery->rule->ordered, own, &seq) || seq != own->seq;
 }
 
 bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_contradicted, uint64_t now_ms)
@@ -135,7 +136,7 @@ struct message *sequencer_recovery_find(const struct sequencer_recovery *recover
                                         const struct message *command)
 {
     int64_t seq;
-    bool has_number = recent_find(&recovery->rule->ordered, command->message_uuid, &seq);
+    bool has_number = ids_find(&recovery->rule->ordered, command, &seq);
 
     return has_number ? history_find(&recovery->history, seq) : NULL;
 }

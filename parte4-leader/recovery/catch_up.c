@@ -119,6 +119,8 @@ static void install(struct node *node, const struct recovery_note *state)
     node->replica.applied = (struct recent){0};
     recent_restore(&node->replica.applied, state->recent);
     audit_peer_state(&node->audit, state, &earlier);
+    group_install(node, state);
+    leader_record_state(node, &earlier);
     recent_free(&earlier);
 }
 
@@ -129,7 +131,6 @@ static void on_state(struct node *node, const struct recovery_note *note)
         order_hear(&node->order, note->epoch, note->seq, &node->actions);
     } else if (order_install(&node->order, note->epoch, note->seq, &node->actions)) {
         install(node, note);
-        leader_record_state(node);
         reads_release(node);
     }
 }
@@ -181,6 +182,9 @@ static void on_leader(struct node *node, const struct recovery_note *note)
 
 void catch_up_receive(struct node *node, const struct recovery_note *note)
 {
+    if (!group_admits(node, note)) {
+        return;
+    }
     switch (note->type) {
     case NOTE_ASK:
         on_ask(node, note);
@@ -199,6 +203,8 @@ void catch_up_receive(struct node *node, const struct recovery_note *note)
         break;
     case NOTE_ECHO: /* this node's request has reached all connected peers */
         leader_await_answers(node);
+        break;
+    case NOTE_STRANGER: /* this node has taken the sender's id meanwhile */
         break;
     }
 }

@@ -1,12 +1,18 @@
 #include "update_log.h"
 
 #include "common/base/words.h"
+#include "common/command.h"
+#include "common/system/directory.h"
+#include "common/system/file.h"
 
 #include <sqlite3.h>
 #include <stdio.h>
+#include <time.h>
+#include <unistd.h>
 
 #define FOLD_EVERY 10000 /* updates between two folds; a start replays at most this many */
 
+/* A log from before version 2.0.0 gets the group 0. */
 static const char schema[] =
     "BEGIN IMMEDIATE;"
     "CREATE TABLE IF NOT EXISTS counters (name TEXT PRIMARY KEY, value INTEGER NOT NULL);"
@@ -14,7 +20,7 @@ static const char schema[] =
     "CREATE TABLE IF NOT EXISTS updates (seq INTEGER PRIMARY KEY, epoch INTEGER NOT NULL,"
     " message_uuid TEXT NOT NULL, sender_id TEXT NOT NULL, key TEXT NOT NULL,"
     " value TEXT NOT NULL);"
-    "INSERT OR IGNORE INTO counters VALUES ('epoch', 0), ('folded_seq', 0);"
+    "INSERT OR IGNORE INTO counters VALUES ('epoch', 0), ('folded_seq', 0), ('group', 0);"
     "COMMIT;";
 
 /* Preallocates the WAL file: a commit that extends it takes about 50 % longer. */
@@ -43,6 +49,7 @@ static int take_counters(void *owner, sqlite3_stmt *row, struct error *error)
     (void)error;
     replay->log->epoch = sqlite3_column_int64(row, 0);
     replay->log->seq = replay->log->folded_seq = sqlite3_column_int64(row, 1);
+    replay->log->group = sqlite3_column_int64(row, 2);
     return 0;
 }
 
@@ -61,13 +68,22 @@ static int take_state(void *owner, sqlite3_stmt *row, struct error *error)
     return 0;
 }
 
+/* A row of write_ids has no key, and the digest as its value. Before version 2.0.0 that value was empty. */
+static uint32_t digest_of_row(sqlite3_stmt *row)
+{
+    struct text key = database_text(row, 2);
+
+    return key.length > 0 ? command_digest(key, database_text(row, 3))
+                          : (uint32_t)sqlite3_column_int64(row, 3);
+}
+
 static int take_update(void *owner, sqlite3_stmt *row, struct error *error)
 {
     const struct update_replay *replay = owner;
     struct update_log *log = replay->log;
     int64_t seq = sqlite3_column_int64(row, 0);
 
-    recent_add(replay->applied, database_text(row, 1), seq);
+    recent_put(replay->applied, database_text(row, 1), seq, digest_of_row(row));
     if (seq <= log->folded_seq) {
         return 0;
     }
@@ -86,7 +102,8 @@ static int read_all(struct update_log *log, struct kv_store *store, struct recen
     struct database *database = &log->journal.database;
     struct update_replay replay = {log, store, applied};
     const char *counters = "SELECT (SELECT value FROM counters WHERE name = 'epoch'),"
-                           " (SELECT value FROM counters WHERE name = 'folded_seq')";
+                           " (SELECT value FROM counters WHERE name = 'folded_seq'),"
+                           " (SELECT value FROM counters WHERE name = 'group')";
 
     if (database_each(database, counters, take_counters, &replay, error) != 0 ||
         database_each(database, "SELECT key, value FROM state", take_state, &replay, error) != 0 ||
@@ -104,6 +121,7 @@ int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder,
     struct database *database = &log->journal.database;
 
     log->applied = applied;
+    text_copy(log->folder, sizeof log->folder, text_of(folder));
     journal_open(&log->journal, loop);
     error_set(&database->subject, ERROR_FILE, "the log of updates");
     const char *insert = "INSERT INTO updates VALUES (?, ?, ?, ?, ?, ?)";
@@ -162,16 +180,52 @@ void update_log_append(struct update_log *log, const struct message *update)
 void update_log_begin_epoch(struct update_log *log, int64_t epoch)
 {
     struct error *error = journal_begin(&log->journal);
-    char sql[96];
+    char sql[192];
 
     log->epoch = epoch;
-    snprintf(sql, sizeof sql, "UPDATE counters SET value = %lld WHERE name = 'epoch'", (long long)epoch);
+    snprintf(sql, sizeof sql,
+             "UPDATE counters SET value = %lld WHERE name = 'epoch';"
+             "UPDATE counters SET value = %lld WHERE name = 'group';",
+             (long long)epoch, (long long)log->group);
     if (error != NULL) {
         (void)database_run(&log->journal.database, sql, N_("writing an epoch"), error);
     }
 }
 
 /* ---- installing a peer's state ---- */
+
+/* "FOLDER/kept-2026-11-21T09-30-00Z", with a number at the end if that exists. */
+static void name_copy(const struct update_log *log, char folder[PATH_MAX])
+{
+    time_t now = time(NULL);
+    struct tm day;
+    char moment[32];
+
+    strftime(moment, sizeof moment, "%Y-%m-%dT%H-%M-%SZ", gmtime_r(&now, &day));
+    path_format(folder, "%s/kept-%s", log->folder, moment);
+    for (unsigned i = 2; access(folder, F_OK) == 0; i++) {
+        path_format(folder, "%s/kept-%s-%u", log->folder, moment, i);
+    }
+}
+
+int update_log_keep(struct update_log *log, char folder[PATH_MAX], struct error *error)
+{
+    struct database *database = &log->journal.database;
+    sqlite3_stmt *copy = NULL;
+
+    journal_drop(&log->journal);
+    name_copy(log, folder);
+    if (directory_make_private(folder, "DATA_DIR", error) != 0 ||
+        database_prepare(database, "VACUUM INTO ? || '/updates.db'", &copy, error) != 0) {
+        return error->code;
+    }
+    bind_text(copy, 1, text_of(folder));
+    int code = database_step(database, copy, N_("keeping a copy"), error);
+    sqlite3_finalize(copy);
+    (void)file_flush_folder(folder); /* some file systems cannot flush a folder */
+    (void)file_flush_folder(log->folder);
+    return code;
+}
 
 static int write_state(struct update_log *log, const struct kv_store *store, struct error *error)
 {
@@ -191,13 +245,11 @@ static int write_state(struct update_log *log, const struct kv_store *store, str
 }
 
 /* Writes the ids of the last updates up to `seq`. Their rows need no key or value: the state table has their
- * effect, so a start reads only their ids. */
+ * effect, so a start reads only their ids and digests. */
 static int write_ids(struct update_log *log, int64_t epoch, int64_t seq, struct error *error)
 {
-    struct message update = {.epoch = epoch,
-                             .sender_id = text_of(""),
-                             .key = text_of(""),
-                             .value = text_of("")};
+    struct message update = {.epoch = epoch, .sender_id = text_of(""), .key = text_of("")};
+    char digest[16];
     int64_t last_seq = seq - UPDATE_LOG_KEPT;
 
     for (size_t i = 0; i < recent_count(log->applied); i++) {
@@ -207,6 +259,8 @@ static int write_ids(struct update_log *log, int64_t epoch, int64_t seq, struct 
         }
         last_seq = update.seq;
         update.message_uuid = text_of(uuid.text);
+        snprintf(digest, sizeof digest, "%u", recent_digest(log->applied, update.message_uuid));
+        update.value = text_of(digest);
         if (write_update(log, &update, error) != 0) {
             return error->code;
         }
@@ -224,8 +278,9 @@ int update_log_replace(struct update_log *log, int64_t epoch, int64_t seq, const
     journal_drop(&log->journal);
     snprintf(sql, sizeof sql,
              "UPDATE counters SET value = %lld WHERE name = 'epoch';"
+             "UPDATE counters SET value = %lld WHERE name = 'group';"
              "UPDATE counters SET value = %lld WHERE name = 'folded_seq'; COMMIT;",
-             (long long)epoch, (long long)seq);
+             (long long)epoch, (long long)log->group, (long long)seq);
     if (database_run(database, begin, N_("making room"), error) != 0 || write_state(log, store, error) != 0 ||
         write_ids(log, epoch, seq, error) != 0 ||
         database_run(database, sql, N_("replacing the state"), error) != 0) {

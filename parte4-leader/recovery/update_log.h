@@ -8,6 +8,7 @@
 #include "common/base/recent.h"
 #include "common/kv_store.h"
 #include "common/loop/journal.h"
+#include "common/system/path.h"
 
 #define UPDATE_LOG_KEPT 10000 /* updates that stay in the log after they were folded into the state */
 
@@ -16,7 +17,9 @@ struct update_log {
     struct sqlite3_stmt *insert;
     const struct recent *applied; /* the ids of the node's last updates; not owned */
     int64_t seq, epoch;           /* the last number and epoch that were appended */
-    int64_t folded_seq;           /* the last update in the state table */
+    int64_t group; /* the group's id, or 0; the owner sets it, and it is written with each epoch and state */
+    char folder[PATH_MAX];
+    int64_t folded_seq; /* the last update in the state table */
 };
 
 /* Opens or creates the log in `folder` and replays it into the empty `store` and `applied`. The caller has
@@ -27,6 +30,10 @@ int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder,
 /* These two writes are durable when the journal calls on_written, at the end of this loop iteration. */
 void update_log_append(struct update_log *log, const struct message *update);
 void update_log_begin_epoch(struct update_log *log, int64_t epoch);
+
+/* Copies the log into a new folder inside its own, which can serve as a DATA_DIR, and stores that folder's
+ * path. Drops uncommitted updates. Durable on return. ERROR_FILE. */
+int update_log_keep(struct update_log *log, char folder[PATH_MAX], struct error *error);
 
 /* Replaces the whole log by `store`, the state after update `seq` of `epoch`, and by the ids that `applied`
  * holds now. Durable on return. ERROR_FILE. */

@@ -141,12 +141,12 @@ struct link_event {
     int64_t silent_ms;
 };
 
-static void log_event_as(struct amqp_link *link, const char *link_name, const struct link_event *event)
+static void log_link_event(struct amqp_link *link, const struct link_event *event)
 {
     if (!log_begin(link->log, event->level, event->name)) {
         return;
     }
-    log_string(link->log, "link", link_name);
+    log_string(link->log, "link", link->name);
     if (event->broker != NULL) {
         log_string(link->log, "broker", event->broker);
     }
@@ -163,14 +163,6 @@ static void log_event_as(struct amqp_link *link, const char *link_name, const st
         log_int(link->log, "silent_ms", event->silent_ms);
     }
     log_end(link->log);
-}
-
-static void log_link_event(struct amqp_link *link, const struct link_event *event)
-{
-    log_event_as(link, link->name, event);
-    if (link->second_name != NULL) {
-        log_event_as(link, link->second_name, event);
-    }
 }
 
 static void log_connect(struct amqp_link *link, enum log_level level, const char *broker, const char *message)
@@ -207,6 +199,7 @@ static void report_state(struct amqp_client *client, const char *reason)
                                           .broker = client->broker->url->broker,
                                           .reason = reason,
                                           .is_refused = client->session.is_refused,
+                                          .is_queue_taken = client->setup.is_queue_taken,
                                           .held_lock = client->setup.held_lock};
     char host[TARGET_HOST_MAX];
 
@@ -616,7 +609,7 @@ static int take_method(struct amqp_client *client, struct amqp_lane *lane, amqp_
                          "the broker stopped the consumer: the queue was deleted or moved");
     case AMQP_CHANNEL_CLOSE_METHOD:
         lane->blamed = ((uint32_t)close->class_id << 16 | close->method_id) == AMQP_BASIC_PUBLISH_METHOD;
-        return amqp_session_refused(session, "the broker closed the channel", method);
+        return amqp_setup_refused(&client->setup, method);
     case AMQP_CHANNEL_CLOSE_OK_METHOD:
         if (lane->state == LANE_CLOSING) { /* see abandon_lane */
             lane->state = LANE_CLOSED;
@@ -748,6 +741,7 @@ static void on_lost(struct amqp_session *session)
     }
     session->is_refused = false;
     client->setup.held_lock = NULL;
+    client->setup.is_queue_taken = false;
 }
 
 /* ---- connecting ---- */

@@ -33,7 +33,7 @@ enum amqp_step_type {
     AMQP_QUEUE,        /* declare the queue `name` */
     AMQP_BIND,         /* bind queue `name` to exchange `exchange` */
     AMQP_LOOK,         /* read all messages of queue `name` and leave them there; it must have no consumer */
-    AMQP_CONSUME,      /* consume queue `name`; starts after all other steps */
+    AMQP_CONSUME,      /* consume queue `name`, alone if it is classic; starts after all other steps */
     AMQP_DELETE_QUEUE, /* delete the queue `name`, if it exists */
     AMQP_DELETE_EXCHANGE, /* delete the exchange `name`, if it exists */
 };
@@ -86,6 +86,7 @@ struct amqp_connection_state {
     const char *broker; /* host:port; valid during the call, as is `reason` */
     const char *reason; /* NULL if connected */
     bool is_refused;    /* no process listens at the broker's address */
+    bool is_queue_taken;   /* another connection consumes the queue of an AMQP_CONSUME */
     const char *held_lock; /* the name of an AMQP_LOCK that another connection holds, or NULL */
     /* This machine's address in the broker's network. NULL unless the URL has a numeric address beyond
      * loopback. */
@@ -94,8 +95,7 @@ struct amqp_connection_state {
 
 struct amqp_link {
     struct log *log;
-    const char *name;           /* for the log: "publisher", "consumer"; not owned */
-    const char *second_name;    /* set before opening, or NULL: a link with both jobs logs a line for each */
+    const char *name;           /* for the log: "publisher", "consumer", "both"; not owned */
     struct amqp_client *client; /* private; owned */
     bool connected;
     bool closing;

@@ -11,7 +11,7 @@
 #define LOCK_CHANNEL 2
 
 /* Reply codes with which the broker closes a channel (AMQP 0-9-1, 1.2). */
-enum { NOT_FOUND = 404, RESOURCE_LOCKED = 405, PRECONDITION_FAILED = 406 };
+enum { ACCESS_REFUSED = 403, NOT_FOUND = 404, RESOURCE_LOCKED = 405, PRECONDITION_FAILED = 406 };
 
 static int next_step(struct amqp_setup *setup);
 
@@ -81,15 +81,20 @@ static int open_channel(struct amqp_setup *setup, amqp_channel_t channel, amqp_t
     return expect(setup, "no channel", channel, AMQP_CHANNEL_OPEN_METHOD, then);
 }
 
-/* The consumer tag is the step's index, which maps deliveries to their step. */
+/* The consumer tag is the step's index, which maps deliveries to their step.
+ *
+ * Two consumers of a queue get half of its messages each, so AMQP_CONSUME is exclusive. A quorum queue does
+ * not support that, and has a single active consumer instead. */
 static void send_consume(struct amqp_setup *setup, amqp_channel_t channel, size_t step)
 {
+    bool is_exclusive = setup->steps[step].type == AMQP_CONSUME && !setup->session->options->quorum;
     char tag[24];
 
     snprintf(tag, sizeof tag, "%zu", step);
     amqp_basic_consume_t consume = {.queue = amqp_cstring_bytes(setup->steps[step].name),
                                     .consumer_tag = amqp_cstring_bytes(tag),
-                                    .no_ack = channel == LOCK_CHANNEL};
+                                    .no_ack = channel == LOCK_CHANNEL,
+                                    .exclusive = is_exclusive};
     amqp_session_send(setup->session, channel, AMQP_BASIC_CONSUME_METHOD, &consume);
 }
 
@@ -537,6 +542,22 @@ amqp_channel_t amqp_setup_free_channel(const struct amqp_setup *setup)
 }
 
 /* ---- events ---- */
+
+int amqp_setup_refused(struct amqp_setup *setup, const amqp_method_t *close)
+{
+    const amqp_channel_close_t *fields = close->decoded;
+    bool waits_for_consumer = setup->step < setup->step_count && current(setup)->type == AMQP_CONSUME;
+
+    setup->is_queue_taken = waits_for_consumer && fields->reply_code == ACCESS_REFUSED &&
+                            text_contains(amqp_text_of(fields->reply_text), text_of("exclusive use"));
+    if (setup->is_queue_taken) {
+        return error_set(&setup->session->error, ERROR_BROKER,
+                         "another program consumes the queue %.100s, and takes its commands: stop that "
+                         "program, or let it bind a queue of its own to the exchange",
+                         current(setup)->name);
+    }
+    return amqp_session_refused(setup->session, "the broker closed the channel", close);
+}
 
 /* The broker has closed the channel for steps. */
 static int take_refusal(struct amqp_setup *setup, const amqp_method_t *method)

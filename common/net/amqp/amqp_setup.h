@@ -41,6 +41,7 @@ struct amqp_setup {
 
     bool queue_made;              /* see amqp_connection_state; the owner clears it */
     const char *held_lock;        /* the same */
+    bool is_queue_taken;          /* the same */
     bool old_connection_may_live; /* the broker may not have noticed its end; the owner sets this */
 
     /* Private. */
@@ -67,6 +68,9 @@ void amqp_setup_finish(struct amqp_setup *setup);
 
 /* Handles a method that is neither a delivery for the owner nor a confirm. */
 int amqp_setup_receive(struct amqp_setup *setup, amqp_channel_t channel, const amqp_method_t *method);
+
+/* The broker has closed a channel that publishes or consumes. Sets the session's error, and returns it. */
+int amqp_setup_refused(struct amqp_setup *setup, const amqp_method_t *close);
 
 /* True if the owner must treat deliveries on this channel as those of AMQP_LOOK. It calls amqp_setup_looked
  * after each. */

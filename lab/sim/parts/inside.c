@@ -32,6 +32,7 @@ __attribute__((constructor)) void inside_register(void)
 
 #if PART_HAS(LEADER)
 #include "common/actions.h"
+#include "common/replica/ids.h"
 #include "recovery/update_log.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -40,10 +41,18 @@ struct sim_disk {
     struct update_log *log;
     struct buffer state; /* a snapshot of all updates up to state_seq */
     struct buffer ids;   /* the ids of the last updates in `state` */
-    int64_t state_seq, epoch;
+    int64_t state_seq, epoch, group;
     struct actions updates; /* those after the snapshot */
     size_t written;         /* the number of updates that survive a crash */
 };
+
+/* The log of another group. Its epoch is higher than any of this run. */
+static void fill_foreign_disk(struct sim_disk *disk)
+{
+    *disk = (struct sim_disk){.state_seq = 1, .epoch = 1000, .group = 1};
+    buffer_add_string(&disk->state, "{\"foreign\":1}");
+    buffer_add_string(&disk->ids, "ffffffff-0000-4000-8000-000000000001:1");
+}
 
 int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder, struct kv_store *store,
                     struct recent *applied, struct error *error)
@@ -52,10 +61,14 @@ int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder,
         sim.current->disk = sim_allocate(sizeof *sim.current->disk);
     }
     struct sim_disk *disk = sim.current->disk;
+    if (sim.current->gets_foreign_disk) {
+        fill_foreign_disk(disk);
+    }
     disk->log = log;
     disk->updates.count = disk->written;
     log->applied = applied;
     log->epoch = disk->epoch;
+    log->group = disk->group;
     log->seq = disk->state_seq;
     recent_restore(applied, buffer_text(&disk->ids));
     if (disk->state.length > 0 && kv_store_restore(store, buffer_text(&disk->state), error) != 0) {
@@ -68,7 +81,7 @@ int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder,
             return error_set(error, ERROR_FILE, "the numbers of the recorded updates are not consecutive");
         }
         kv_store_apply(store, update);
-        recent_add(applied, update->message_uuid, update->seq);
+        ids_add(applied, update, update->seq);
     }
     store->ordem_local = 0;
     return 0;
@@ -81,6 +94,7 @@ static void finish_write(void *argument)
     sim.current->open.write = NULL;
     disk->written = disk->updates.count;
     disk->epoch = disk->log->epoch;
+    disk->group = disk->log->group;
     disk->log->journal.on_written(&disk->log->journal);
 }
 
@@ -97,10 +111,16 @@ void update_log_begin_epoch(struct update_log *log, int64_t epoch)
     sim.current->open.write = finish_write;
 }
 
+int update_log_keep(struct update_log *log, char folder[PATH_MAX], struct error *error)
+{
+    folder[0] = '\0'; /* no simulated user reads a copy */
+    return 0;
+}
+
 int update_log_replace(struct update_log *log, int64_t epoch, int64_t seq, const struct kv_store *store,
                        struct error *error)
 {
-    *sim.current->disk = (struct sim_disk){.log = log, .state_seq = seq, .epoch = epoch};
+    *sim.current->disk = (struct sim_disk){.log = log, .state_seq = seq, .epoch = epoch, .group = log->group};
     kv_store_snapshot((struct kv_store *)store, &sim.current->disk->state);
     recent_write(log->applied, &sim.current->disk->ids);
     log->seq = seq;

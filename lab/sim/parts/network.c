@@ -341,9 +341,6 @@ static void connect_link(struct sim_link *own)
     own->link->connected = true;
     if (own->connection > 1) {
         sim_log(sim.current->name, "connect", "\"link\":\"%s\"", own->link->name);
-        if (own->link->second_name != NULL) {
-            sim_log(sim.current->name, "connect", "\"link\":\"%s\"", own->link->second_name);
-        }
     }
     if (own->link->on_state != NULL) {
         own->link->on_state(own->link, &state);
@@ -390,9 +387,6 @@ static void disconnect_link(struct sim_link *own, const char *reason)
 {
     cut(own, false);
     sim_log(sim.current->name, "disconnect", "\"link\":\"%s\",\"reason\":\"%s\"", own->link->name, reason);
-    if (own->link->second_name != NULL) { /* without the reason, so that a trace shows the loss once */
-        sim_log(sim.current->name, "disconnect", "\"link\":\"%s\"", own->link->second_name);
-    }
     if (own->link->forget) {
         fail_publishes(own);
     }

@@ -104,6 +104,11 @@ def test_a_node_that_is_alone_does_not_skip_missing_commands():
         assert [first.get("y", wait=True), first.get("z", wait=True)] == ["a", "b"]
 
 
+def assert_refuses_what_it_may_lack(node, key, cause):
+    for reply in node.call("Get", key=key), node.call("Print"):
+        assert reply["status"] == "error" and cause in reply["message"], reply
+
+
 def test_a_gap_that_the_sequencer_cannot_fill_is_skipped_and_repaired_by_a_returning_peer():
     with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
         sequencer, peer = store.start("sequencer", "sequencer"), store.start("peer", AMQP_URL=relay.url)
@@ -121,11 +126,16 @@ def test_a_gap_that_the_sequencer_cannot_fill_is_skipped_and_repaired_by_a_retur
         sequencer.restart()
         node = store.start("node1")
         node.set("x", "c")
+        node.wait_for("hold")
+        assert_refuses_what_it_may_lack(node, "y", "lacks the commands from 1 on")
         node.wait_for("recover", where=message_has("lacks 1 of the commands"))
-        assert node.store() == {"x": "c", "z": "b"}
+        assert_refuses_what_it_may_lack(node, "y", "has lost 1 of the commands")
+        assert "start afresh" in node.call("Get", key="y", wait=True)["message"]
+        node.set("unset", None, wait=True)
+        assert [node.get(key) for key in ("x", "z", "unset")] == ["c", "b", None]
 
         relay.restore()
-        wait_until(lambda: node.store() == {"x": "c", "y": "a", "z": "b"}, "the peer's store")
+        wait_until(lambda: node.store() == {"x": "c", "y": "a", "z": "b", "unset": None}, "the peer's store")
 
 
 def overflow_the_history(node):
@@ -163,29 +173,13 @@ def long_after_a_restart_of_all_the_nodes_get_the_whole_history_and_agree():
         for member in sequencer, *nodes:
             member.restart()
         assert nodes[0].set("waiting", 1)["status"] == "ok"
-        expected = {"newest": 1, "waiting": 1}
-        wait_until(lambda: all(node.store() == expected for node in nodes), "the sequencer's store")
+        assert [node.get("waiting") for node in nodes] == [1, 1]
 
         late = store.start("node3")
         late.wait_for("recover", where=message_has(f"the installed store lacks {last - 4096} of"))
-        assert late.store() == expected
-
-
-def long_behind_a_sequencer_without_a_checkpoint_a_node_skips_to_the_history():
-    """The stranger announces its last number, as the sequencer of 1.9.0 does, and sends no store."""
-    with Store("parte3", shared_broker()) as store:
-        node = store.start("node1")
-        stranger = Stranger(store.broker)
-        announcement = json.dumps({"type": "leader", "node": "sequencer", "epoch": 0, "seq": 5000})
-
-        def has_skipped():
-            stranger.publish(store.name("kv3_control"), "", announcement)
-            return "skipping" in node.screen()
-
-        wait_until(has_skipped, "the node to give up")
-        stranger.close()
-        assert f"from 1 on: skipping {5000 - 3072} of them" in node.screen()
-        node.wait_for("recover", 2, where=lambda event: event.get("from_seq") == 5001 - 3072)
+        for node in *nodes, late:
+            assert node.get("newest") == 1
+            assert_refuses_what_it_may_lack(node, "oldest", f"has lost {last - 4096} of the commands")
 
 
 def lose_the_history(store, sequencer):

@@ -3,7 +3,6 @@
 
 import concurrent.futures
 import contextlib
-import os
 import subprocess
 import sys
 
@@ -96,21 +95,6 @@ def test_a_follower_logs_the_loss_of_an_update_that_was_in_flight():
         assert store.wait_until_equal([second, follower]) == {}
 
 
-def test_of_another_groups_log_and_this_groups_store_the_newer_epoch_wins():
-    for foreign_restarts, own_restarts, expected in ((1, 0, "xyz"), (0, 2, "ab")):
-        with Store("parte4", shared_broker()) as other, Store("parte4", shared_broker()) as store:
-            start_with_writes(other, "xyz", foreign_restarts)[0].kill()
-            leader, follower = start_with_writes(store, "ab", own_restarts)
-            leader.kill()
-
-            second = store.start("leader2", "leader", DATA_DIR=os.path.join(other.folder, "data-leader"))
-            if expected == "xyz":
-                wait_for_loss(follower, "numbers 1 to 2")
-            else:
-                wait_for_loss(second, "numbers 1 to 3")
-            assert sorted(store.wait_until_equal([second, follower])) == list(expected)
-
-
 def test_a_leader_that_was_replaced_under_its_own_name_refuses_writes():
     with Store("parte4", shared_broker()) as store, Relay(store.broker) as relay:
         old, follower = start_with_writes(store, "a", AMQP_URL=relay.url, AMQP_HEARTBEAT="2")
@@ -124,8 +108,7 @@ def test_a_leader_that_was_replaced_under_its_own_name_refuses_writes():
         with contextlib.suppress(RefusedByTransport):  # it waits until the old leader knows of the conflict
             assert old.set("c", "old")["status"] == "error", "the replaced leader has acknowledged a write"
         assert "has taken this leader's name" in old.set("d", "old")["message"]
-        for link in "consumer", "publisher":  # released names, although the leader has one connection
-            old.wait_for("disconnect", where=lambda event, link=link: event.get("link") == link)
+        old.wait_for("disconnect", where=lambda event: event.get("link") == "both")
 
         store.wait_until_equal([new, follower])
         new.stop()

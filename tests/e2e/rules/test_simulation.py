@@ -28,7 +28,7 @@ BUGS = {
         "ignores gaps": ["actions_add(out, ACTION_RECOVER, NULL);", ""],
         "reads no history": ["{.type = AMQP_LOOK, .name = process->history_queue},", ""],
         "numbers repeated commands": [
-            "if (recent_find(&sequencer->ordered, command->message_uuid, NULL))",
+            "if (ids_find(&sequencer->ordered, command, NULL))",
             "if (0)",
         ],
         "acknowledges before the number is safe": [
@@ -76,7 +76,15 @@ BUGS = {
 # These bugs need more commands than a window holds, or a lost disk.
 BUGS_AT_LIMITS = {
     PARTE3: {
-        "shares only a complete store": ["if (own.skipped == SUMMARY_UNKNOWN)", "if (1)"],
+        "shares only a complete store": [
+            "if (from_seq == REPAIR_SEQ) { return summary_is_better(offered, own); }",
+            "return false;",
+        ],
+        "reads from an incomplete store": ["if (skipped > 0) { error_set(", "if (0) { error_set("],
+        "drops a write with a reused id": [
+            "ids_add(&sequencer->ordered, message,",
+            "recent_add(&sequencer->ordered, message->message_uuid,",
+        ],
         "keeps no checkpoint": ["send_checkpoint(process, note);", ""],
         "numbers a waiting command from 1": ["learn_from_node(process, sender, seq);", ""],
     },
@@ -84,6 +92,8 @@ BUGS_AT_LIMITS = {
         "mixes two histories": ["leader_settle_dispute(node, note);", ""],
         "loses updates silently": ["audit_tick(&node->audit);", ""],
         "leaves the group without a leader": ["watch_successor(node);", ""],
+        "admits another group's log": ["if (!group_admits(node, note))", "if (0)"],
+        "takes a reused id for a retry": ["ids_is_reused(&node->replica.applied, command) ?", "0 ?"],
     },
 }
 

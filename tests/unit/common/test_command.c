@@ -212,6 +212,22 @@ static void help_names_every_verb(void **state)
     }
 }
 
+/* Learners and leaders store digests, so another result would refuse true retries after an upgrade. */
+static void a_digest_never_changes_and_covers_key_and_value(void **state)
+{
+    (void)state;
+    char value[] = "\"a longer value, 21\"";
+    const uint32_t stored = 275446005U;
+
+    assert_int_equal(command_digest(TEXT("x"), text_of(value)), stored);
+    assert_int_not_equal(command_digest(TEXT("y"), text_of(value)), stored);
+    for (char *letter = value; *letter != '\0'; letter++) {
+        *letter ^= 1;
+        assert_int_not_equal(command_digest(TEXT("x"), text_of(value)), stored);
+        *letter ^= 1;
+    }
+}
+
 UNIT_MAIN(
     cmocka_unit_test(the_value_is_the_rest_of_the_line), cmocka_unit_test(a_tab_separates_as_a_space_does),
     cmocka_unit_test(the_verb_may_be_in_any_letter_case),
@@ -219,4 +235,5 @@ UNIT_MAIN(
     cmocka_unit_test(a_surplus_word_gets_the_usage), cmocka_unit_test(an_unknown_word_is_named),
     cmocka_unit_test(a_key_has_1_to_256_bytes), cmocka_unit_test(a_key_with_a_control_character_is_refused),
     cmocka_unit_test(a_nul_does_not_separate_words), cmocka_unit_test(a_line_that_is_not_utf8_is_refused),
-    cmocka_unit_test(key_and_value_of_a_random_line_lie_inside_it), cmocka_unit_test(help_names_every_verb))
+    cmocka_unit_test(key_and_value_of_a_random_line_lie_inside_it), cmocka_unit_test(help_names_every_verb),
+    cmocka_unit_test(a_digest_never_changes_and_covers_key_and_value))

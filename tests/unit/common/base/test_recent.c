@@ -155,6 +155,34 @@ static void a_list_keeps_uuids_of_other_versions(void **state)
     recent_free(&recent);
 }
 
+static void a_list_keeps_digests_and_may_be_a_part(void **state)
+{
+    (void)state;
+    const struct uuid first = uuid_of(1), second = uuid_of(2), third = uuid_of(3);
+    struct recent recent = {0};
+    struct recent copy = {0};
+    struct buffer list = {0};
+
+    recent_put(&recent, text_of(first.text), 1, 11);
+    recent_put(&recent, text_of(second.text), 2, UINT32_MAX);
+    recent_add(&recent, text_of(third.text), 3);
+    recent_write_last(&recent, 2, &list);
+    recent_merge(&copy, buffer_text(&list));
+    assert_int_equal(recent_count(&copy), 2);
+    assert_int_equal(recent_digest(&copy, text_of(second.text)), UINT32_MAX);
+    assert_int_equal(recent_digest(&copy, text_of(third.text)), 0);
+
+    buffer_clear(&list);
+    recent_write_number(&recent, 7, &list);
+    recent_write_number(&recent, 1, &list);
+    recent_merge(&copy, buffer_text(&list));
+    assert_int_equal(recent_count(&copy), 3);
+    assert_int_equal(recent_digest(&copy, text_of(first.text)), 11);
+    buffer_free(&list);
+    recent_free(&copy);
+    recent_free(&recent);
+}
+
 static void other_texts_are_not_lists(void **state)
 {
     (void)state;
@@ -162,6 +190,7 @@ static void other_texts_are_not_lists(void **state)
     assert_false(recent_is_list(TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10")));
     assert_false(recent_is_list(TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10:-1")));
     assert_false(recent_is_list(TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10:1 abc:2")));
+    assert_false(recent_is_list(TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10:1:4294967296")));
 }
 
 UNIT_MAIN(cmocka_unit_test(an_empty_table_finds_nothing),
@@ -170,5 +199,6 @@ UNIT_MAIN(cmocka_unit_test(an_empty_table_finds_nothing),
           cmocka_unit_test(adding_again_changes_the_number_and_takes_no_room),
           cmocka_unit_test(the_oldest_is_forgotten_for_the_newest),
           cmocka_unit_test(a_list_restores_all_entries_and_their_age),
-          cmocka_unit_test(a_list_keeps_uuids_of_other_versions), cmocka_unit_test(other_texts_are_not_lists),
-          cmocka_unit_test(a_freed_table_can_be_used_again))
+          cmocka_unit_test(a_list_keeps_uuids_of_other_versions),
+          cmocka_unit_test(a_list_keeps_digests_and_may_be_a_part),
+          cmocka_unit_test(other_texts_are_not_lists), cmocka_unit_test(a_freed_table_can_be_used_again))
