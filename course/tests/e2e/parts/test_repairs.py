@@ -130,9 +130,9 @@ def long_a_set_is_typed_again_at_the_levels_at_which_no_set_follows():
 
 
 def long_a_post_is_typed_again_before_a_restart():
-    loading = "if (record != NULL) {"
-    is_repeat = 'last_seq > 0 && !strcmp(posts[last_seq].text, command_string(record, "text"))'
-    story = story_of_edit("parte5", "restart", loading, f"if (record != NULL && !({is_repeat})) {{")
+    numbering = "last_seq = command_seq(record);"
+    check = 'if (last_seq > 0 && !strcmp(posts[last_seq].text, command_string(record, "text"))) { continue; }'
+    story = story_of_edit("parte5", "restart", numbering, check + "last_seq++;")
     assert "The second post A was acknowledged" in story, story
 
 
