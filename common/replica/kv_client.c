@@ -193,6 +193,23 @@ static void add_status(struct kv_client *client, bool ok)
     }
 }
 
+/* A leader that listens only on loopback has the address localhost. That leads elsewhere if this client has
+ * asked another machine, or has just found the follower at that very address. */
+static bool is_leader_out_of_reach(struct kv_client *client)
+{
+    const struct json_member *member = json_object_get(&client->object, "leader_address");
+    const struct target *asked = &client->rpc.target;
+    char address[KV_ADDRESS_MAX];
+    struct target leader;
+
+    if (member == NULL) {
+        return false;
+    }
+    text_copy(address, sizeof address, member->text);
+    return target_read(&leader, address, NULL) == 0 && target_is_local(&leader) &&
+           (!target_is_local(asked) || target_is_same(asked, &leader));
+}
+
 /* Explains the refusal of a follower. Returns false if the reply names no leader. A client in a group's
  * container returns to the host's shell, where the leader's address means nothing. */
 static bool add_way_to_leader(struct kv_client *client)
@@ -204,6 +221,12 @@ static bool add_way_to_leader(struct kv_client *client)
         snprintf(label, sizeof label, "%s\n  %s run --rm prompt ", refusal,
                  config_text("LAB_COMPOSE", "docker compose"));
         return add_line(client, label, "leader", false);
+    }
+    if (is_leader_out_of_reach(client)) {
+        buffer_add_string(&client->output,
+                          _("error: only the leader accepts SET, and only from its own machine.\n"
+                            "For other machines, start it with BIND_HOST=0.0.0.0\n"));
+        return true;
     }
     snprintf(label, sizeof label, "%s\n  %s client --target ", refusal, program_invocation_name);
     return add_line(client, label, "leader_address", false) ||

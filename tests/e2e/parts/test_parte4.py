@@ -18,6 +18,7 @@ from machines import classroom
 from ordem import LIMIT, program, wait_until
 from parte1_group import command
 from ports import reserved_port
+from pseudo_terminal import PseudoTerminal
 from rabbitmq import shared_broker
 from replica_group import (
     Relay,
@@ -118,17 +119,31 @@ def test_a_follower_sends_no_client_to_a_silent_leader():
 def long_a_follower_names_an_address_that_another_machine_can_reach():
     with classroom() as (first, second):
         url = first.start(f"build/lab broker --host {first.address}").stdout.readline().strip()
-        first.start(f"{url} BIND_HOST=0.0.0.0 build/parte4 leader")
+        closed = first.start(f"{url} build/parte4 leader")
         second.start(f"{url} build/parte4 follower")
 
         def write_at(target):
             client = second.start(f"build/parte4 client --target {target} --timeout {LIMIT}")
             return json.loads(client.communicate("SET x 1\n")[0])
 
-        address = wait_until(
-            lambda: write_at("localhost:50071").get("leader_address"), "the leader's address"
-        )
-        assert address == f"{first.address}:50071" and write_at(address)["status"] == "ok"
+        def names(address):
+            return write_at("localhost:50071").get("leader_address") == address
+
+        wait_until(lambda: names("localhost:50071"), "the closed leader's address")
+        client = [program("parte4"), "client", "--target", "localhost:50071"]
+        with PseudoTerminal(
+            [shutil.which("nsenter"), "-n", "-t", str(second.pid), *client], os.environ
+        ) as user:
+            user.read(b"> ")
+            user.type(b"SET x 1\r")
+            user.read(b"start it with BIND_HOST=0.0.0.0")
+
+        closed.terminate()
+        closed.wait(LIMIT)
+        first.start(f"{url} BIND_HOST=0.0.0.0 build/parte4 leader")
+        address = f"{first.address}:50071"
+        wait_until(lambda: names(address), "the leader's address")
+        assert write_at(address)["status"] == "ok"
 
 
 def test_a_leader_without_settings_keeps_its_writes_and_names_the_folders_of_earlier_versions():
