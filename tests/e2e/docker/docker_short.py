@@ -78,7 +78,7 @@ def runs_an_edit_beside_the_running_up(group):
     with edited(group, "broker_consume(INBOX, sequence);", "(void)sequence;"):
         group.start()
         group.sees(r"^node2-1 +\| send ")
-    broker = group.run("ps --quiet rabbitmq")[1]
+    broker = group.run("ps --quiet rabbitmq")[1].strip()
     started = run("docker", "inspect", "--format={{.State.StartedAt}}", broker)
 
     sign = group.race_again()
