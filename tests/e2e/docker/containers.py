@@ -35,6 +35,7 @@ FIELD = re.compile(r'(\w+)=("(?:[^"\\]|\\.)*"|\{.*?\}(?= |$)|\S+)')
 OWN_SETTINGS = ("NET_", "MULTICAST_", "AMQP_", "LOG_", "COMPOSE_", "NO_COLOR")
 # Settings from the developer's shell must not affect the tests.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(OWN_SETTINGS)}
+ENVIRONMENT["RACE"] = "no"  # as in any script that counts writes; a Shell gets the race
 
 # ---- TAP ----
 

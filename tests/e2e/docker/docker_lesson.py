@@ -28,7 +28,7 @@ from containers import (
     run,
     state,
 )
-from host_shell import Shell
+from host_shell import LAST_LINE, Shell
 from teacher import ENGLISH, Teacher
 
 # For each folder: a container's name, a node for the prompt, and how often the demo runs.
@@ -218,13 +218,7 @@ def guide_stays_last(composition, up):
     """Late lines come from members that are still starting. So each container must first be healthy."""
     is_healthy = eventually(lambda: "starting" not in composition.compose("ps", "--format", "{{.Health}}")[1])
     time.sleep(3)  # part of the scenario: a person reads the steps
-    return is_healthy and up.text().endswith(" cat steps")
-
-
-def current_steps(composition):
-    """The commands of the guide, after the demos have changed the leader."""
-    steps = composition.compose("exec", "-T", "guide", "cat", "steps")[1]
-    return re.findall(r"^  (\S.*)", steps, re.M)
+    return is_healthy and re.search(LAST_LINE, up.text(), re.M)
 
 
 def use_folder(composition):
@@ -238,9 +232,9 @@ def use_folder(composition):
         commands = up.guides_tools()
         if name == "paxos":  # its guide writes with curl, and only its README names the prompt
             commands.insert(1, "docker compose run --rm prompt")
-        if not check(f"{name}: {line} ends with the guide's tools", len(commands) == 3, up.text()):
+        if not check(f"{name}: {line} leads to the guide's tools", len(commands) == 3, up.text()):
             return
-        check(f"{name}: they stay at the end", guide_stays_last(composition, up), up.text())
+        check(f"{name}: the guide stays at the end", guide_stays_last(composition, up), up.text())
 
         noise = re.findall(
             r".*(?:rabbitmq +\| .*(?:##|info)|type HELP|type help|DEBUG).*", "\n".join(up.all())
@@ -259,7 +253,7 @@ def use_folder(composition):
             wanted = 1 if name in ("parte1", "parte2") else 0
             check(f"{name}: {commands[2]} exits with {wanted}", shell.ends() == wanted, shell.text())
         saved_log_is_judged(composition, name)
-        teacher.follow(current_steps(composition))
+        teacher.follow(up.guides_commands())  # the demos have changed the leader
         stops(up, name, container)
         teacher.start_for_a_projector("docker compose")
 

@@ -52,5 +52,30 @@ def with_three_brokers(composition):
     part.check_shutdown()
 
 
+def cluster_and_single_broker_take_turns(_):
+    """The single broker has run, and its volume passes from one kind of group to the other."""
+
+    def delivers(part):
+        return part.ask("kv3_node1", "SET turn 1")[0].get("status") == "ok" and eventually(
+            lambda: part.store("kv3_node2") == {"turn": "1"}, 0.5
+        )
+
+    try:
+        for composition in CLUSTER, ONE_BROKER, CLUSTER:
+            CLUSTER.compose("stop")
+            part = Part("parte3", NODES, "kv3_rabbitmq", composition)
+            check(f"{composition.file} works after the other file", composition.starts() and delivers(part))
+        CLUSTER.down("--volumes")
+        CLUSTER.leaves_nothing()
+    finally:
+        CLUSTER.remove()
+
+
 if __name__ == "__main__":
-    sys.exit(main((ONE_BROKER, with_one_broker), (CLUSTER, with_three_brokers)))
+    sys.exit(
+        main(
+            (ONE_BROKER, with_one_broker),
+            (CLUSTER, with_three_brokers),
+            (ONE_BROKER, cluster_and_single_broker_take_turns),
+        )
+    )

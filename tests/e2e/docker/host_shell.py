@@ -4,11 +4,13 @@ import re
 import shlex
 import time
 
-from containers import PROJECT, eventually
+from containers import PROJECT, eventually, run
 from race_screen import RaceScreen
 from terminal import Terminal
 
 BUILD_PATIENCE = 1800  # seconds for a command that builds an image first, on a busy machine
+# The last line of the guide at a start: the way to its steps, or the verdict of its race.
+LAST_LINE = r"^guide-1 +\|   (docker .* exec guide cat steps|[✓✗] .*\brace\b.*)\Z"
 TOOLS = ("demo", "prompt", "compare")
 
 
@@ -17,6 +19,7 @@ class Shell(Terminal):
 
     def __init__(self, folder, line, project=PROJECT):
         script = f'trap : INT; cd {shlex.quote(str(folder))} && {line}; printf "[$?]"; sleep 3600'
+        self.project = project
         super().__init__(80, 24, "bash", "-c", script, COMPOSE_PROJECT_NAME=project, MAKEFLAGS="")
 
     def text(self):
@@ -57,11 +60,14 @@ class Shell(Terminal):
         self.keys("-l", line)
         self.keys("Enter")
 
+    def guides_steps(self):
+        """Waits until the guide of `up` has spoken. Returns all its steps, or "" if `up` has ended."""
+        if not self.shows(r"^guide-1 +\|   docker .* exec guide cat steps$"):
+            return ""
+        return run("docker", "exec", f"{self.project}-guide-1", "cat", "steps")[1]
+
     def guides_commands(self):
-        """Waits until the guide of `up` has spoken. Returns the commands that it has on the screen."""
-        self.shows(r"^guide-1 +\|   docker .* exec guide cat steps$")
-        rows = self.tmux("capture-pane", "-p", "-J")
-        return re.findall(r"^guide-1 +\|   (\S.*?) *$", rows, re.M)
+        return re.findall(r"^  (\S.*)", self.guides_steps(), re.M)
 
     def guides_tools(self):
         """The guide's commands for the demo, a prompt and the judge, as far as it has them."""

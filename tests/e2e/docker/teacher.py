@@ -59,7 +59,7 @@ class Teacher:
         is_whole = re.search(r"^guide-1 +\| -----", self.up.text(), re.M)
         self.check(f"{line}: the whole guide is on the screen", is_whole, self.up)
         comment(self.up.text())
-        self.session = re.findall(r"^guide-1 +\|     (.*)", self.up.text(), re.M)
+        self.session = re.findall(r"^    (.*)", self.up.guides_steps(), re.M)
         return commands
 
     def start_for_a_projector(self, compose):
@@ -81,10 +81,15 @@ class Teacher:
     def write_at_leader_and_follower(self, line):
         leader, follower = self.prompts
         leader.type("SET x 1")
+        self.sees(leader, "^ok")
+        follower.type("GET x")
+        self.check("the read is stale", self.sees(follower, "^x = null"), follower)
         self.up_ends_with_table(line, "✓", r"(x \w+ 1 *){3}")
         follower.type("GET x")
         follower.type("SET x 2")
-        self.check(line, self.sees(follower, r'(?s)x = "1".*kv4_leader:50071'), follower)
+        self.check(
+            line, self.sees(follower, r'(?s)x = "1".*\n  docker compose run --rm prompt leader'), follower
+        )
 
     def type_passwords(self, client, command):
         for question in range(1, PASSWORDS[command.split()[0]] + 1):
@@ -176,4 +181,5 @@ class Teacher:
             commands,
         )
         for line in commands:
-            self.paste(line)
+            if not line.endswith(" down -v"):
+                self.paste(line)

@@ -18,13 +18,13 @@ MORE_STEPS = "(for the other steps, see the members' lines above)"
 CHAT = ("parte5", "broker", "server1", "server2", "server3")
 
 
-def race_of_parte3(guide, names=NODES):
+def race_of_parte3(guide, names=NODES, key="x"):
     """The lines of the guide's race: node2 gets its own write, #2, while the lag delays #1."""
-    one, two = ("x", "1"), ("x", "2")
+    one, two = (key, "1"), (key, "2")
     lines = [guide.step("sequencer", "send", *one, seq=1), guide.step("sequencer", "send", *two, seq=2)]
     lines += [guide.step("node2", "fault", *one, seq=1, fault="delay", delay_ms=3000)]
     lines += [guide.step("node2", event, *two, seq=2) for event in ("receive", "hold")]
-    return lines + [guide.delivery(name, "x", value, seq=int(value)) for name in names for value in "12"]
+    return lines + [guide.delivery(name, key, value, seq=int(value)) for name in names for value in "12"]
 
 
 # ---- the stores' writes ----
@@ -86,9 +86,9 @@ def test_the_readme_shows_the_tables_of_parte1_and_parte3():
         for shown in parte1, parte3:
             with played(("parte1", *NODES[:2]), LC_ALL=language) as guide:
                 if shown is parte1:
-                    guide.deliver("x", "12", "21")
+                    guide.deliver("race", "12", "21")
                 else:
-                    guide.log(*race_of_parte3(guide, NODES[:2]))
+                    guide.log(*race_of_parte3(guide, NODES[:2], "race"))
                 wait_until(lambda: cells(guide.last_table().splitlines()) == cells(shown), guide.text)
 
 
