@@ -62,6 +62,17 @@ bool guide_race_is_over(const struct guide_race *race)
     return tracker_is_final(&race->tracker);
 }
 
+unsigned guide_race_count_deliveries(const struct guide_race *race)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < race->tracker.replica_count; i++) {
+        const bool *has_applied = race->tracker.replicas[i].has_applied;
+        count += has_applied[WRITE_FIRST] + has_applied[WRITE_SECOND];
+    }
+    return count;
+}
+
 bool guide_race_hinders_user(const struct guide_race *race)
 {
     return race->has_met_user && race->has_left[WRITE_FIRST] && race->has_left[WRITE_SECOND];

@@ -53,6 +53,9 @@ void guide_race_send(struct guide_race *race);
 /* True if each replica has delivered or discarded both writes. */
 bool guide_race_is_over(const struct guide_race *race);
 
+/* Counts each write once at each replica that has delivered it. */
+unsigned guide_race_count_deliveries(const struct guide_race *race);
+
 /* True if the lag has had its effect, and now delays a user's command. */
 bool guide_race_hinders_user(const struct guide_race *race);
 

@@ -134,5 +134,15 @@ def played(arguments=("parte1", *NODES), has_old_data=False, **settings):
         yield guide
 
 
+@contextlib.contextmanager
+def racing(**settings):
+    """A guide that has sent its race to two nodes, which the test plays."""
+    with Folder() as folder, Guide(folder, "parte1", *NODES[:2], LAG_MS="0", **settings) as guide:
+        guide.start(*NODES[:2])
+        wait_until(lambda: "SET race 2" in guide.text(), guide.text)
+        guide.await_reaction()
+        yield guide
+
+
 def agree(key):
     return f"✓ the replicas agree on {key}"

@@ -14,7 +14,7 @@ from ordem import lab, program, wait_until
 from paxos import Cluster
 from rabbitmq import shared_broker
 from replica_group import Store
-from running_guide import PARTE4, PREFIX, Guide, agree
+from running_guide import PARTE4, PREFIX, Guide, agree, racing
 from tap import main
 from terminal import Terminal
 
@@ -178,6 +178,15 @@ def long_a_race_that_ends_late_gets_a_second_table():
         assert re.search(r"race is 2 +race is 1 +race is not set", last_screen(guide))
         group.nodes[2].process.send_signal(signal.SIGCONT)
         wait_until(lambda: re.search(r"race is 1 +race is \d", guide.last_table()), guide.text)
+
+
+def test_a_write_that_is_discarded_and_later_delivered_gets_a_second_table():
+    with racing() as guide:
+        guide.deliver("race", "12", "1")
+        guide.log(guide.step("node2", "discard", "race", "2"))
+        guide.ends_with("… race differs for now: node2 has discarded race = 2")
+        guide.log(guide.delivery("node2", "race", "2"))
+        guide.ends_with("race is 2  race is 2", agree("race"))
 
 
 def test_a_followers_refusal_names_a_command_for_that_terminal():

@@ -8,7 +8,7 @@ from pathlib import Path
 from group_folder import NODES, multicast
 from ordem import ROOT, wait_until
 from repository_copy import copied_repository, type_in
-from running_guide import AGREE, DIFFER, PREFIX, Guide, agree, played
+from running_guide import AGREE, DIFFER, PREFIX, Guide, agree, played, racing
 from tap import main
 
 UNDER_LOAD = {"ts": "2100-01-01T00:00:00Z"}  # no second has passed since a line with this time
@@ -84,7 +84,7 @@ def test_the_readme_shows_the_tables_of_parte1_and_parte3():
         block = re.search(r"```text\n.*?\n(.*?)```", (Path(ROOT) / page).read_text(), re.S)[1]
         parte1, parte3 = zip(*(row.split("│") for row in block.splitlines()))
         for shown in parte1, parte3:
-            with played(("parte1", *NODES[:2]), LC_ALL=language) as guide:
+            with racing(LC_ALL=language) as guide:
                 if shown is parte1:
                     guide.deliver("race", "12", "21")
                 else:
