@@ -183,7 +183,8 @@ static void announce(const struct run_host *host, const char *address)
     if (isatty(STDERR_FILENO)) {
         bool is_default =
             address == NULL && host->broker.count == 1 && host->broker.nodes[0].port == DEFAULT_PORT;
-        fputs(is_default ? _("Nodes on this machine use this URL by default.\n")
+        fputs(is_default ? _("Nodes on this machine use this URL by default. Parte 4's docker compose up\n"
+                             "needs the same port: stop this broker first, or set BROKER_PORT=5673 there.\n")
                          : _("This URL is not the nodes' default: export it in each terminal.\n"),
               stderr);
         suggest_rabbitmqctl(&host->broker);

@@ -161,6 +161,9 @@ static void suggest_broker(struct links *links, const struct amqp_connection_sta
         log_say(links->log, LOG_INFO, "connect",
                 "to start a broker, run `build/lab broker`; if it prints a port other than 5672, export its "
                 "AMQP_URL");
+        log_say(links->log, LOG_INFO, "connect",
+                "for the broker of Parte 2's docker compose up, export "
+                "AMQP_URL=amqp://guest:guest@127.0.0.1:5682; in Parte 3, the port is 5683");
     }
 }
 
