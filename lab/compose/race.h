@@ -6,7 +6,8 @@
 #ifndef ORDEM_RACE_H
 #define ORDEM_RACE_H
 
-/* lab race PART --out DIR [--target ADDRESS]… REPLICA…. Returns the exit status. */
+/* lab race PART --out DIR [REPLICA…]. Without names, the replicas are the nodes in their own MEMBERS. Returns
+ * the exit status. */
 int race_command(int argc, char **argv);
 
 #endif
