@@ -19,6 +19,7 @@
 #include "common/memory.h"
 #include "common/system/clock.h"
 #include "parte5-chat/client/session.h"
+#include "parte5-chat/process/file_limit.h"
 #include "parte5-chat/roll_call.h"
 #include "parte5-chat/wire/refusal.h"
 #include "parte5-chat/wire/ticket.h"
@@ -29,6 +30,8 @@
 
 #define HEARTBEAT_MS      2000
 #define PENDING_BYTES_MAX ((size_t)64 * 1024 * 1024)
+/* libzmq ends a connection with a longer frame, without a word. A shorter one gets an answer from `check`. */
+#define CLIENT_FRAME_MAX ((size_t)64 * 1024 * 1024)
 
 /* A request that waits for its answer. An answer with an unknown ticket is a duplicate or is late. */
 struct pending_request {
@@ -46,6 +49,7 @@ struct pending_request {
 struct chat_broker {
     struct chat_process process;
     struct zmq_socket clients, servers;
+    struct file_limit file_limit;
     struct pending_request *pending; /* a uthash table, the oldest first; owned */
     size_t pending_bytes;
     struct random random; /* draws the numbers of tickets */
@@ -363,13 +367,18 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     }
 }
 
+static void on_leave(struct chat_process *process)
+{
+    file_limit_stop(&container_of(process, struct chat_broker, process)->file_limit);
+}
+
 int broker_main(void)
 {
-    static struct chat_broker broker = {.process = {.role = "broker", .on_tick = on_tick},
+    static struct chat_broker broker = {.process = {.role = "broker", .on_tick = on_tick, .on_leave = on_leave},
                                         .clients = {.on_message = on_request, .on_malformed = on_request},
                                         .servers = {.on_message = on_answer},
                                         .awaits_first_answer = true};
-    const struct zmq_options clients = {.type = ZMQ_ROUTER, .linger_ms = PROCESS_LINGER_MS};
+    const struct zmq_options clients = {.type = ZMQ_ROUTER, .frame_max = CLIENT_FRAME_MAX, .linger_ms = PROCESS_LINGER_MS};
     const struct zmq_options servers = {.type = ZMQ_DEALER,
                                         .linger_ms = PROCESS_LINGER_MS,
                                         .heartbeat_ms = HEARTBEAT_MS,
@@ -381,6 +390,7 @@ int broker_main(void)
     process_open(process);
     zmq_hub_copy_received(&process->hub);
     process_listen(process, &broker.clients, clients, "CLIENTS_PORT", 5555);
+    file_limit_watch(&broker.file_limit, process, &broker.clients);
     process_listen(process, &broker.servers, servers, "SERVERS_PORT", 5556);
     process_run(process);
     while (broker.pending != NULL) {

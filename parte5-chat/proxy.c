@@ -6,13 +6,13 @@
  * The proxy subscribes to everything. It does not forward the clients' subscriptions, because they could fill
  * the servers' memory. libzmq keeps them at the proxy, without a limit, while the client is connected.
  *
- * A slow subscriber loses publications once ZMQ_HIGH_WATER of them are queued for it. Other subscribers are
+ * A slow subscriber may lose publications once more than ZMQ_HIGH_WATER of them are queued for it. Other subscribers are
  * not affected. Our client fetches the missed messages from the history (rules/reader.c).
  *
  * The proxy also remembers the id of a shared volume, for servers that start (server/server_volume.c). */
 #include "common/base/container_of.h"
 #include "common/base/words.h"
-#include "parte5-chat/process/process.h"
+#include "parte5-chat/process/file_limit.h"
 #include "parte5-chat/rules/names.h"
 #include "parte5-chat/wire/volume_message.h"
 
@@ -24,6 +24,7 @@
 struct proxy {
     struct chat_process process;
     struct zmq_socket servers, clients;
+    struct file_limit file_limit;
     char volume_id[UUID_LENGTH + 1]; /* that of the chat's volume, or empty */
     uint64_t volume_quiet_ticks;     /* since a server last repeated it */
 };
@@ -72,9 +73,14 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     clients->overflows = 0;
 }
 
+static void on_leave(struct chat_process *process)
+{
+    file_limit_stop(&container_of(process, struct proxy, process)->file_limit);
+}
+
 int proxy_main(void)
 {
-    static struct proxy proxy = {.process = {.role = "proxy", .on_tick = on_tick},
+    static struct proxy proxy = {.process = {.role = "proxy", .on_tick = on_tick, .on_leave = on_leave},
                                  .servers = {.on_message = on_publication}};
     const struct zmq_options servers = {.type = ZMQ_XSUB, .is_watched = true};
     const struct zmq_options clients = {.type = ZMQ_XPUB,
@@ -90,6 +96,7 @@ int proxy_main(void)
     process_require(process, zmq_socket_send(&proxy.servers, &subscribe_to_all, 1, &error), &error);
     process_require(process, zmq_socket_send(&proxy.servers, &subscription, 1, &error), &error);
     process_listen(process, &proxy.clients, clients, "CLIENTS_PORT", 5558);
+    file_limit_watch(&proxy.file_limit, process, &proxy.clients);
     process_run(process);
     return EXIT_SUCCESS;
 }

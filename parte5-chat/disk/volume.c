@@ -10,16 +10,11 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <uv.h>
 
 #define EPOCH_PATH "%s/reign-%" PRId64 /* takes the volume and the epoch */
 #define RECORD_MAX 256                 /* bytes */
-
-#define FOLDER_LOCK_TRIES    100
-#define FOLDER_LOCK_PAUSE_MS 10
 
 /* The names of the symbolic links. The first STORE_FILES of them correspond to store_names. */
 static const char *const names[] = {"usuarios.json", "canais.json", "publicacoes.json", "mensagens.json",
@@ -122,35 +117,40 @@ static int check_volume(const struct lock_file *file, struct error *error)
                      file->id);
 }
 
-/* Gives up after a second, because a paused server may hold the lock, and at once if the file system cannot
- * lock a folder. */
-static void try_to_lock_folder(int folder)
+/* Renames a prepared folder with a new id to `path`. That fails if another server has done so first. */
+static int claim_identity(const char *volume, const char *path, struct error *error)
 {
-    for (unsigned i = 0; i < FOLDER_LOCK_TRIES; i++) {
-        if (flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
-            return;
-        }
-        uv_sleep(FOLDER_LOCK_PAUSE_MS);
+    struct uuid id = uuid_new();
+    const char *claim = PATH_OF("%s/claim-%s", volume, id.text);
+
+    if (mkdir(claim, 0777) != 0) {
+        return result_of(volume, errno, error);
     }
+    int code = volume_id_write(claim, id.text, error);
+    if (code == 0 && rename(claim, path) != 0) {
+        code = result_of(path, errno, error);
+    }
+    if (code != 0) {
+        (void)directory_remove(claim, NULL);
+    }
+    return code;
 }
 
-/* Reads the volume's id, or creates one. Servers that start together do this one after the other. Otherwise
- * two of them could each create an id. The proxy keeps only one, and the other server would exit. */
+/* Reads the volume's id, or creates one. Servers that start together must agree on it: the proxy keeps only
+ * one id, and a server with another would exit. So each takes the id of the one claim that has succeeded. */
 static int identify_volume(struct lock_file *file, struct error *error)
 {
-    int folder = open(file->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    if (folder < 0) {
-        return result_of(file->folder, errno, error);
-    }
-    try_to_lock_folder(folder);
+    const char *path = PATH_OF("%s/identity", file->folder);
     int code = volume_id_read(file->folder, file->id, error);
-    if (code == 0 && file->id[0] == '\0') {
-        memcpy(file->id, uuid_new().text, UUID_LENGTH);
-        code = volume_id_write(file->folder, file->id, error);
+
+    if (code != 0 || file->id[0] != '\0') {
+        return code;
     }
-    close(folder); /* releases the lock */
-    return code;
+    code = claim_identity(file->folder, path, error);
+    if (volume_id_read(path, file->id, NULL) == 0 && file->id[0] != '\0') {
+        return volume_id_write(file->folder, file->id, error);
+    }
+    return code != 0 ? code : result_of(path, ENOENT, error);
 }
 
 int lock_file_open(struct lock_file *file, const char *folder, const char *id,

@@ -5,6 +5,7 @@
  * paused leader that resumes can write, but only into a folder that no later leader reads.
  *
  *     volume-UUID                  an empty file that identifies the volume
+ *     identity/volume-UUID         its original; the first server creates it as it would begin an epoch
  *     reign-9/leader.lock          {"owner":"server2","fence":9,"beat":41,"renewed":1763689000250}
  *     reign-9/data/usuarios.json   and canais.json, publicacoes.json, mensagens.json: see store.h
  *     reign-8/                     the previous epoch, with any writes that came too late

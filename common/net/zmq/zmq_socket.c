@@ -131,7 +131,7 @@ static int send_now(struct zmq_socket *socket, const struct text *frames, size_t
     bool publishes = socket->options.type == ZMQ_PUB || socket->options.type == ZMQ_XPUB;
     int status = send_frames(socket, frames, count);
 
-    /* libzmq's count of a queue may be a millisecond old. Reading the events brings it up to date. */
+    /* libzmq's count of a queue may be a millisecond old. Reading the events applies the latest. */
     if (status == EAGAIN && publishes) {
         (void)poll_events(socket);
         status = send_frames(socket, frames, count);
@@ -262,6 +262,16 @@ static int set_outage_limit(const struct zmq_socket *socket)
     return status | set_option(socket, ZMQ_CONNECT_TIMEOUT, CONNECT_MS);
 }
 
+/* These types drop a message if the peer's queue is full. libzmq learns only after every half of its limit
+ * that messages have left a queue (compute_lwm in its pipe.cpp). So it needs twice the limit to hold
+ * `high_water` messages at any time. */
+static int send_limit_of(const struct zmq_options *options)
+{
+    bool drops = options->type == ZMQ_PUB || options->type == ZMQ_XPUB || options->type == ZMQ_ROUTER;
+
+    return drops ? 2 * options->high_water : options->high_water;
+}
+
 /* Returns 0, or -1 if libzmq refuses any of the options. */
 static int set_all(const struct zmq_socket *socket)
 {
@@ -269,7 +279,7 @@ static int set_all(const struct zmq_socket *socket)
     int64_t frame_max = (int64_t)options->frame_max;
     int status = zmq_setsockopt(socket->raw, ZMQ_MAXMSGSIZE, &frame_max, sizeof frame_max);
 
-    status |= set_option(socket, ZMQ_SNDHWM, options->high_water);
+    status |= set_option(socket, ZMQ_SNDHWM, send_limit_of(options));
     status |= set_option(socket, ZMQ_RCVHWM, options->high_water);
     status |= set_option(socket, ZMQ_LINGER, options->linger_ms);
     status |= set_option(socket, ZMQ_IPV6, 1);

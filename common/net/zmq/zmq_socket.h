@@ -32,9 +32,9 @@ struct zmq_hub {
 };
 
 struct zmq_options {
-    int type;           /* ZMQ_ROUTER, ZMQ_DEALER, ZMQ_REP, ZMQ_REQ, ZMQ_PUB, ZMQ_SUB, ZMQ_XPUB or ZMQ_XSUB */
+    int type;           /* ZMQ_ROUTER, ZMQ_DEALER, ZMQ_PUB, and so on */
     size_t frame_max;   /* bytes; a longer frame disconnects its sender. 0: ZMQ_FRAME_MAX */
-    int high_water;     /* messages that libzmq queues per peer and direction; 0: ZMQ_HIGH_WATER */
+    int high_water;     /* libzmq queues at least so many per peer and direction; 0: ZMQ_HIGH_WATER */
     size_t waiting_max; /* the limit of the queue `waiting`; 0: ZMQ_WAITING_MAX */
     bool immediate;     /* without a connection, messages stay in `waiting` instead of in libzmq */
     int linger_ms;      /* how long sent messages may take to leave after the close */

@@ -4,8 +4,11 @@
 import json
 import os
 import random
+import resource
+import signal
 import socket
 import sys
+import time
 import uuid
 
 import msgpack
@@ -135,7 +138,7 @@ def test_a_request_at_the_size_limit_is_accepted_and_a_longer_one_refused():
             answer = client.ask("publish", packed, user="ana", channel="geral", message=longest + "x")
             assert answer["status"] == "erro" and "16384" in answer["message"], answer
 
-        for length in (200_000, 1_000_000):  # longer frames end the connection
+        for length in (200_000, 1_000_000, 2 * 2**20, 10 * 2**20):
             asker.must_refuse(b"x" * length, "error")
             asker.must_refuse(pack("publish", {"x": "x" * length}))
         assert texts(client.ask("history", channel="geral")) == [longest] * 2
@@ -337,6 +340,72 @@ def test_ten_thousand_short_connections_leak_nothing():
         )
 
 
+def is_turned_away(connection):
+    """Returns true if the peer ends this new connection before or after the handshake."""
+    try:
+        while connection.recv(4096):
+            pass
+    except TimeoutError:
+        return False
+    except ConnectionError:
+        pass
+    return True
+
+
+def test_at_the_limit_of_open_files_new_clients_wait_and_the_log_says_so():
+    with Chat(servers=1) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        for process in (chat.broker, chat.proxy):
+            limit = open_files(process) + 40
+            resource.prlimit(process.process.pid, resource.RLIMIT_NOFILE, (limit, limit))
+            endpoint = process.endpoint("CLIENTS_PORT")
+            connections = [connect(endpoint) for _ in range(100)]
+            # A connection that stayed in the kernel's queue would keep libzmq spinning.
+            assert all(map(is_turned_away, connections[40:]))
+            wait_until(lambda: f"limit of {limit} open files" in str(process.events()), "a warning")
+
+            chat.servers[1].kill()
+            chat.start_server(1)  # it gets one of the spare descriptors
+            post(client, "from a client that was there before")
+            for connection in connections:
+                connection.close()
+
+        with chat.client() as late_client, chat.subscriber("geral") as subscriber:
+            wait_until(lambda: is_received(late_client, subscriber), "a new client and a new subscriber")
+        chat.broker.stop()
+        chat.proxy.stop()
+
+
+def test_a_subscriber_that_has_read_everything_loses_nothing_of_a_burst():
+    one_core = ("taskset", "-c", str(min(os.sched_getaffinity(0))))
+    with Process("proxy", under=one_core) as proxy, Socket(zmq.PUB, proxy.endpoint("SERVERS_PORT")) as server:
+
+        def send(topic, bodies):
+            for body in bodies:
+                server.socket.send_multipart([topic.encode(), b"%d" % body])
+
+        def expect(reader, bodies):
+            assert [int(reader.socket.recv_multipart()[1]) for _ in bodies] == list(bodies)
+
+        server.socket.sndhwm = 0  # this sender must not drop anything itself
+        for topic in "abcdef":
+            with Socket(zmq.SUB, proxy.endpoint("CLIENTS_PORT"), topic) as reader:
+                while not reader.socket.poll(20):  # the subscription may not have arrived yet
+                    send(topic, [0])
+                send(topic, [1])
+                while reader.socket.recv_multipart()[1] != b"1":
+                    pass
+                send(topic, range(480))  # too few for libzmq to report that they have left
+                expect(reader, range(480))
+
+                proxy.process.send_signal(signal.SIGSTOP)  # the burst must reach the proxy in one piece
+                send(topic, range(900))
+                time.sleep(0.05)
+                proxy.process.send_signal(signal.SIGCONT)
+                expect(reader, range(900))
+        assert not proxy.events("discard")
+
+
 def deaf_connection(endpoint, kind, payload):
     """The peer completes the handshake, sends the bytes, and never reads again."""
     connection = connect(endpoint)
@@ -361,9 +430,9 @@ def test_subscribers_that_do_not_read_cost_little_memory_and_delay_no_others():
 
         before = memory(proxy)
         for _ in range(50):
-            for i in range(100):  # 100 MB in all, in portions that fit the reader's queue
-                server.socket.send_multipart([b"geral", b"%d" % i, b"." * 20000])
-            for i in range(100):
+            for i in range(200):  # 100 MB in all, in portions that fit the reader's queue
+                server.socket.send_multipart([b"geral", b"%d" % i, b"." * 10000])
+            for i in range(200):
                 assert good.socket.recv_multipart()[1] == b"%d" % i
         assert memory(proxy) - before < NOISE_KIB, memory(proxy) - before
         wait_until(lambda: proxy.events("discard"), "a warning about unread replies")

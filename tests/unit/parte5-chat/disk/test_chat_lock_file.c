@@ -5,7 +5,6 @@
 
 #include <glob.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -295,17 +294,16 @@ static void servers_that_start_together_create_one_id(void **state)
     }
 }
 
-static void a_server_starts_although_the_folder_stays_locked(void **state)
+static void a_server_adopts_the_id_of_one_that_paused_while_creating_it(void **state)
 {
     struct fixture *f = *state;
     const char *folder = PATH_OF("%s/new", f->folder);
 
-    assert_int_equal(mkdir(folder, 0777), 0);
-    int paused_server = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    assert_int_equal(flock(paused_server, LOCK_EX), 0);
     assert_int_equal(lock_file_open(&f->files[1], folder, NULL, &f->members, 1, &f->error), 0);
+    assert_int_equal(unlink(PATH_OF("%s/volume-%s", folder, f->files[1].id)), 0); /* undoes its last step */
+    assert_int_equal(lock_file_open(&f->files[2], folder, NULL, &f->members, 2, &f->error), 0);
+    assert_string_equal(f->files[2].id, f->files[1].id);
     assert_int_equal(count_ids(folder), 1);
-    close(paused_server);
 }
 
 UNIT_MAIN(TEST(only_one_of_two_servers_gets_an_epoch),
@@ -317,4 +315,4 @@ UNIT_MAIN(TEST(only_one_of_two_servers_gets_an_epoch),
           TEST(a_lock_that_is_not_a_file_fails_without_blocking),
           TEST(a_randomly_changed_lock_is_refused_or_valid), TEST(no_number_is_given_out_twice),
           TEST(servers_that_start_together_create_one_id),
-          TEST(a_server_starts_although_the_folder_stays_locked))
+          TEST(a_server_adopts_the_id_of_one_that_paused_while_creating_it))
