@@ -406,6 +406,7 @@ static bool open_part(struct backend *backend)
     part->steering = (struct steering){group, &backend->board, &backend->notice, wait_more, settle};
     backend->processes = part;
     backend->options.part = scene->plan->name;
+    backend->options.quorum = scene->quorum;
     memcpy(backend->options.members, scene->members, sizeof scene->members);
     /* Paxos holds from the start, so that the scene decides which proposer leads. */
     if (scene_is_paxos(scene) && scene->count > 1 && scene->cues[1].verb == CUE_HOLD) {

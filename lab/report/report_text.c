@@ -238,12 +238,14 @@ static void print_left_out(struct page *page)
 static void print_counts(struct page *page)
 {
     const struct judgement *judgement = &page->report->judgement;
+    const struct run_options *run = page->report->run;
     struct buffer *line = &page->scratch;
 
     buffer_clear(line);
     buffer_add_string(line, "  ");
-    if (page->report->run != NULL) {
-        buffer_add_format(line, "%s, %s: ", page->report->run->part, run_program_title(page->report->run));
+    if (run != NULL) {
+        bool lacks_majority = run_has_quorum(run) && run->quorum != NULL && !run_needs_majority(run);
+        buffer_add_format(line, "%s, %s%s: ", run->part, run_program_title(run), lacks_majority ? ", QUORUM=none" : "");
     }
     buffer_add_format(line, ngettext("%" PRIu64 " node", "%" PRIu64 " nodes", judgement->nodes),
                       judgement->nodes);

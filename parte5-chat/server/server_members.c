@@ -80,7 +80,7 @@ static void log_member(struct server *server, unsigned number, enum log_level le
     }
 }
 
-/* With QUORUM=majority, a primary without a majority stays the primary but refuses writes. */
+/* A primary that loses its majority stays the primary, but refuses writes. */
 static void count_majority(struct server *server)
 {
     struct replicated_state *state = server->replicated;
@@ -92,6 +92,7 @@ static void count_majority(struct server *server)
         state->waits_since_ms = 0;
     } else if (state->waits_since_ms == 0) {
         state->waits_since_ms = server_rules_ms(server);
+        text_copy(state->wait_refusal, sizeof state->wait_refusal, text_of(CHAT_NO_MAJORITY));
     }
 }
 
@@ -114,7 +115,7 @@ static void add_loading_peers(const struct server *server, struct buffer *names)
 
 static const char *reason_to_wait(const struct server *server)
 {
-    if (server->replicated->majority) {
+    if (replication_lacks_majority(&server->replication)) {
         return CHAT_NO_MAJORITY;
     }
     if (server->replication.awaited & ~server->replication.as_candidate.answered) {
@@ -135,9 +136,13 @@ static void report_missing_servers(struct server *server)
     if (state->waits_since_ms == 0) {
         state->waits_since_ms = server_rules_ms(server);
     }
-    snprintf(state->wait_refusal, sizeof state->wait_refusal, CHAT_MISSING_SERVERS "%.200s",
-             buffer_string(&names));
-    text_make_printable(state->wait_refusal); /* a name may have been cut */
+    if (replication_lacks_majority(&server->replication)) {
+        text_copy(state->wait_refusal, sizeof state->wait_refusal, text_of(CHAT_NO_MAJORITY));
+    } else {
+        snprintf(state->wait_refusal, sizeof state->wait_refusal, CHAT_MISSING_SERVERS "%.200s",
+                 buffer_string(&names));
+        text_make_printable(state->wait_refusal); /* a name may have been cut */
+    }
     if (log_begin(&server->process.log, is_new ? LOG_INFO : LOG_WARNING, "elect")) {
         log_string(&server->process.log, "state", "waits");
         log_text(&server->process.log, "server", buffer_text(&names));
@@ -180,11 +185,13 @@ const char *server_waiting_reason(const struct server *server)
     const struct replicated_state *state = server->replicated;
     uint64_t now_ms = server_rules_ms(server);
     uint64_t takeover_ms = 2 * state->timeout_ms; /* a takeover that succeeds is over by then */
-    bool is_stuck = state->waits_since_ms > 0 && now_ms - state->waits_since_ms >= takeover_ms;
+    /* A client must learn of a missing majority before it gives up, even if the primary has died first. */
+    uint64_t patience_ms = strcmp(state->wait_refusal, CHAT_NO_MAJORITY) == 0 ? state->timeout_ms : takeover_ms;
+    bool is_stuck = state->waits_since_ms > 0 && now_ms - state->waits_since_ms >= patience_ms;
     bool just_fell_silent = server_is_mute(server) && now_ms - server->disk_since_ms < takeover_ms;
 
     if (is_stuck && server->replication.awaited == 0) { /* the wait for a reconnect ends by itself */
-        return state->majority ? CHAT_NO_MAJORITY : state->wait_refusal;
+        return state->wait_refusal;
     }
     if (just_fell_silent && server->members.count > 1) {
         return CHAT_NO_PRIMARY; /* another server will take over */

@@ -52,7 +52,7 @@ struct served_chat {
 
 struct replicated_state {
     struct text names[SERVERS_MAX + 1]; /* the members' names, by number */
-    bool majority;                      /* QUORUM=majority */
+    bool majority;                      /* false with QUORUM=none */
     uint64_t timeout_ms, patience_ms;   /* HEARTBEAT_TIMEOUT_MS, REPLICATION_TIMEOUT_MS */
     struct candidacy candidacy;
     int64_t led_epoch; /* the last one that this server began; at a step-down, the rules have a later one */
@@ -72,7 +72,7 @@ struct replicated_state {
     int64_t sent_seq[SERVERS_MAX + 1]; /* the last change sent to each peer */
 
     uint64_t waits_since_ms; /* when this server began to wait for missing servers; else 0 */
-    char wait_refusal[300];  /* the refusal that names the missing servers */
+    char wait_refusal[300];  /* says what it waits for: a majority, or certain servers */
     uint64_t loading_peers;  /* the set of peers that are loading their files */
 
     struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */

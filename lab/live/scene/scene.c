@@ -3,6 +3,7 @@
 
 #include "common/base/typed.h"
 #include "common/base/words.h"
+#include "common/config.h"
 #include "common/memory.h"
 #include "common/system/file.h"
 #include "common/system/path.h"
@@ -69,6 +70,7 @@ static int read_part(struct scene *scene, struct text rest, struct error *error)
     if (read_counts(scene, part_is_paxos(plan), rest, error) != 0) {
         return error->code;
     }
+    scene->quorum = config_text("QUORUM", "none"); /* for a scene from before 2.0.0, which has no such line */
     if (!scene_add_cards(scene, plan, PART_CARDS_MAX)) {
         return error_set(error, ERROR_CONFIG, "the page shows at most %d processes", PART_CARDS_MAX);
     }
@@ -191,6 +193,18 @@ static int read_seed(struct scene *scene, struct text rest, struct error *error)
     return 0;
 }
 
+static int read_quorum(struct scene *scene, struct text rest, struct error *error)
+{
+    if (text_is_caseless(rest, "majority")) {
+        scene->quorum = "majority";
+    } else if (text_is_caseless(rest, "none")) {
+        scene->quorum = "none";
+    } else {
+        return error_set(error, ERROR_CONFIG, "this line must be \"quorum majority\" or \"quorum none\"");
+    }
+    return 0;
+}
+
 static int read_title(struct scene *scene, struct text rest, struct error *error)
 {
     return cue_read_phrase(rest, &scene->title, error);
@@ -232,6 +246,7 @@ static head_reader *find_head_reader(const struct scene *scene, struct text word
         {"part", read_part, !has_subject},
         {"rule", read_rule, !is_exercise},
         {"replaces", read_replaces, !is_exercise},
+        {"quorum", read_quorum, scene_is_chat(scene) && scene->steps == 0},
         {"exercise", read_exercise, !has_subject},
         {"algorithm", read_algorithm, is_exercise},
         {"level", read_level, is_exercise},

@@ -3,6 +3,7 @@
 #include "common/memory.h"
 #include "common/system/file.h"
 #include "lab/bridge/course.h"
+#include "lab/plan/run_options.h"
 #include "lab/plan/run_programs.h"
 
 #include <dirent.h>
@@ -59,17 +60,18 @@ static bool add_part(struct scene_list *list, const struct part_plan *plan)
 {
     struct buffer text = {0};
 
-    buffer_add_format(&text, "title Free play | Modo livre\npart %s\nstep ", plan->name);
+    buffer_add_format(&text, "title Free play | Modo livre\npart %s\n", plan->name);
     if (part_is_chat(plan)) {
+        buffer_add_format(&text, "quorum %s\n", run_options_default(plan->name).quorum);
         buffer_add_string(
-            &text, "W posts a message. H holds the copies. | W publica uma mensagem. H retém as cópias.\n"
+            &text, "step W posts a message. H holds the copies. | W publica uma mensagem. H retém as cópias.\n"
                    "ana login\nbob login\nana create room\n");
     } else if (part_is_paxos(plan)) {
         buffer_add_string(&text,
-                          "W writes a value. T lets a proposer time out and ask for promises. | "
+                          "step W writes a value. T lets a proposer time out and ask for promises. | "
                           "W escreve um valor. T esgota o tempo de um proposer, que pede promessas.\nhold\n");
     } else {
-        buffer_add_string(&text, "W writes a value. Then choose the order of the messages. | "
+        buffer_add_string(&text, "step W writes a value. Then choose the order of the messages. | "
                                  "W escreve um valor. Depois, escolham a ordem das mensagens.\nhold\n");
     }
     return add_free_play(list, plan->name, &text);

@@ -1,4 +1,5 @@
-/* The runs that `lab try parte5` makes. A script has three servers, one client, and one fault at a time. */
+/* The runs that `lab try parte5` makes. A script has three servers, one client, and one fault at a time. It
+ * runs with QUORUM=none, where a mistake in the rules loses a write most easily. */
 #include "lab/sim/chat/chat_world.h"
 
 #define SCRIPT_STEPS   7
@@ -151,4 +152,4 @@ const struct cluster_engine parte5_engine = {.run = run_chat,
                                                       [STAGE_RANDOM] = 400},
                                              .scripted_stages = STAGE_CLOCKS,
                                              .scene_properties = 1U << CHAT_KEPT | 1U << CHAT_EQUAL,
-                                             .scene_part = "parte5 3"};
+                                             .scene_head = "part parte5 3\nquorum none"};

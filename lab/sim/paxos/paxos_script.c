@@ -271,5 +271,5 @@ const struct cluster_engine paxos_engine = {
     .runs = {[STAGE_SCENE] = 4000, [STAGE_SCRIPT] = 6000, [STAGE_RANDOM] = 3000},
     .scripted_stages = STAGE_RANDOM,
     .scene_properties = 1U << PAXOS_AGREEMENT | 1U << PAXOS_PROMISES_KEPT | 1U << PAXOS_VALUES_KEPT,
-    .scene_part = "paxos 2 3 1",
+    .scene_head = "part paxos 2 3 1",
     .legend = N_("Ballot 2.1 is round 2 of proposer-1. [1: x=7] is a value for instance 1.")};

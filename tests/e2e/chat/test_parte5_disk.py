@@ -225,7 +225,7 @@ def test_a_backup_that_cannot_write_is_left_behind_and_returns():
 
 
 def test_a_server_waits_for_room_to_save_the_changes_that_it_must_cut():
-    with Chat(servers=2) as chat, chat.client() as client:
+    with Chat(servers=2, QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         chat.kill_in_turn(1)
         for number in range(8):  # more than server2 will have room to save
@@ -295,7 +295,7 @@ def all_know_the_leader(chat):
 
 
 def test_the_others_elect_a_leader_without_a_server_whose_disk_fails():
-    with Chat() as chat, chat.client() as client:
+    with Chat(QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         count = publish_one(client, 0)
         chat.same_data()

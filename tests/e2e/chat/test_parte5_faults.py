@@ -51,7 +51,7 @@ def test_a_request_to_a_paused_server_takes_effect_once():
 
 
 def test_a_primary_that_yields_to_a_later_term_logs_no_tie():
-    with Chat(2) as chat, chat.client() as client:
+    with Chat(2, QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         chat.wait_until_in_sync()
         old = chat.servers[chat.leader()]

@@ -44,7 +44,7 @@ def post_when_possible(client, text):
 
 
 def test_a_server_that_loses_the_broker_and_the_primary_leads_only_once_the_broker_is_back():
-    with Chat(2) as chat, chat.client() as client:
+    with Chat(2, QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         chat.broker.kill()
         chat.kill(1)
@@ -77,7 +77,7 @@ def rejoin_idle_set(chat, client, number, names):
 
 
 def test_a_survivor_that_restarts_leads_again_alone():
-    with Chat(2) as chat, chat.client() as client:
+    with Chat(2, QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         before = chat.same_data()
         chat.kill(1)
@@ -89,7 +89,7 @@ def test_a_survivor_that_restarts_leads_again_alone():
 
 
 def test_a_backup_that_has_returned_takes_over_and_the_others_then_wait_for_it():
-    with Chat() as chat, chat.client() as client:
+    with Chat(QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         chat.kill(3)
         post(client, "first")
@@ -108,7 +108,7 @@ def test_a_backup_that_has_returned_takes_over_and_the_others_then_wait_for_it()
 
 
 def test_the_advice_for_a_damaged_idle_set_loses_no_post():
-    with Chat() as chat, chat.client() as client:
+    with Chat(QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         chat.kill(3)
         post(client, "first")
@@ -148,11 +148,11 @@ def check_a_closed_port(closed, **settings):
 
 
 def test_a_backup_with_a_closed_port_stays_in_sync_and_names_the_port():
-    check_a_closed_port(2)
+    check_a_closed_port(2, QUORUM="none")
 
 
 def test_a_primary_with_a_closed_port_keeps_its_majority_and_names_the_port():
-    check_a_closed_port(1, QUORUM="majority")
+    check_a_closed_port(1)
 
 
 def cut_off(chat, number, nowhere):
@@ -165,7 +165,7 @@ def cut_off(chat, number, nowhere):
 
 
 def test_a_backup_that_is_cut_off_from_the_primary_answers_no_reads():
-    with Chat(2) as chat, chat.client() as client, hold_port() as nowhere:
+    with Chat(2, QUORUM="none") as chat, chat.client() as client, hold_port() as nowhere:
         create_ana_and_geral(client)
         cut_off(chat, 2, nowhere)
         post(client, "without server2")
@@ -173,7 +173,7 @@ def test_a_backup_that_is_cut_off_from_the_primary_answers_no_reads():
 
 
 def test_the_lowest_rank_gives_way_if_it_is_cut_off_from_the_majority():
-    with Chat(QUORUM="majority") as chat, chat.client() as client, hold_port() as nowhere:
+    with Chat() as chat, chat.client() as client, hold_port() as nowhere:
         create_ana_and_geral(client)
         cut_off(chat, 1, nowhere)
         post_when_possible(client, "without server1")
@@ -264,15 +264,15 @@ def check_that_other_data_is_refused(number, is_old, **settings):
 
 
 def test_the_lowest_rank_with_the_data_of_another_chat_stops_and_can_start_afresh():
-    check_that_other_data_is_refused(1, is_old=False)
+    check_that_other_data_is_refused(1, is_old=False, QUORUM="none")
 
 
 def test_a_backup_with_old_data_of_another_chat_stops_and_can_start_afresh():
-    check_that_other_data_is_refused(3, is_old=True, QUORUM="majority")
+    check_that_other_data_is_refused(3, is_old=True)
 
 
 def test_a_server_exits_only_for_a_chat_that_is_served():
-    with Chat(QUORUM="majority") as chat, chat.client() as client:
+    with Chat() as chat, chat.client() as client:
         create_ana_and_geral(client)
         post(client, "ours")
         for server in chat.servers.values():
@@ -288,7 +288,7 @@ def test_a_server_exits_only_for_a_chat_that_is_served():
 
 
 def test_a_server_joins_by_itself_if_its_other_chat_had_no_writes():
-    with Chat(2) as chat, chat.client() as client:
+    with Chat(2, QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
         for count, is_old in (1, True), (2, False):
             chat.kill(1)

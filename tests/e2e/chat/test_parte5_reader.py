@@ -116,7 +116,7 @@ def test_the_last_posts_of_a_dead_primary_are_shown_once():
 
 
 def test_they_are_fetched_from_a_new_primary_that_has_taken_no_write():
-    with started(2) as (chat, client), reader_of(chat) as prompt:
+    with started(2, QUORUM="none") as (chat, client), reader_of(chat) as prompt:
         chat.wait_until_in_sync()
         primary = chat.servers[chat.leader()]
         chat.proxy.kill()
@@ -217,7 +217,9 @@ def long_in_a_split_brain_no_post_repeats_and_the_surviving_ones_keep_their_orde
     with scratch_folder() as folder:
         faults = Path(folder, "faults.json")
         faults.write_text("{}")
-        with started(2, NET_FAULTS_FILE=str(faults)) as (chat, client), reader_of(chat) as prompt:
+        with started(2, NET_FAULTS_FILE=str(faults), QUORUM="none") as (chat, client), reader_of(
+            chat
+        ) as prompt:
             chat.wait_until_in_sync()
             faults.write_text('{"NET_PARTITION": "server1|server2,reference"}')
             wait_until(lambda: all(server.leads() for server in chat.servers.values()), "two primaries")
@@ -304,7 +306,7 @@ def test_a_join_and_a_publication_name_the_previous_post():
 
 def test_a_check_returns_no_post_that_a_backup_has_yet_to_store():
     times = {"HEARTBEAT_TIMEOUT_MS": "12000", "REPLICATION_TIMEOUT_MS": "10000"}
-    with started(3, QUORUM="majority", **times) as (chat, client):
+    with started(3, **times) as (chat, client):
         chat.wait_until_in_sync()
         chat.servers[2].kill()
         chat.servers[3].kill()

@@ -125,6 +125,7 @@ def test_a_cut_that_makes_two_primaries_is_shown():
         *"parte5 --rate 20 --ops 420 --partition primary@500ms-6s".split(),
         HEARTBEAT_TIMEOUT_MS="1000",
         REPLICATION_TIMEOUT_MS="400",
+        QUORUM="none",
     ) as run:
         cut = run.planned()[0][1]
         assert run.status == 1 and run.outcomes()["one_primary"] == "violated", run.judgement["verdicts"]
@@ -142,6 +143,18 @@ def test_a_cut_that_makes_two_primaries_is_shown():
         assert status == 1 and json.loads(out)["verdicts"] == verdicts
 
 
+def long_a_partition_loses_nothing_by_default_but_does_in_a_run_that_was_saved_without_a_quorum():
+    with Run(*"parte5 --partition primary@500ms-2500ms --ops 150".split()) as run:
+        assert run.status == 0, run.judgement["verdicts"]
+        path = Path(run.folder, "run.json")
+        description = json.loads(path.read_text(encoding="utf-8"))
+        assert description.pop("quorum") == "majority"
+
+        path.write_text(json.dumps(description), encoding="utf-8")
+        status, out, _ = lab("run", "--again", run.folder, "--out", f"{run.folder}/again")
+        assert status == 1 and "✗ one primary" in out, out
+
+
 def long_a_short_partition_needs_no_timeouts_of_the_user():
     def description(run):
         return json.loads(Path(run.folder, "run.json").read_text(encoding="utf-8"))
@@ -150,8 +163,8 @@ def long_a_short_partition_needs_no_timeouts_of_the_user():
     with Run(*partition, QUORUM="none") as run:
         assert run.outcomes()["one_primary"] == "violated", run.judgement["verdicts"]
         assert description(run)["heartbeat_timeout_ms"] == 500
-        status, out, _ = lab("run", "--again", run.folder, "--out", f"{run.folder}/again", QUORUM="none")
-        assert status == 1 and "HEARTBEAT_TIMEOUT_MS=500" in out, out
+        status, out, _ = lab("run", "--again", run.folder, "--out", f"{run.folder}/again")
+        assert status == 1 and "HEARTBEAT_TIMEOUT_MS=500" in out and "QUORUM=none" in out, out
     with Run(*partition, QUORUM="none", HEARTBEAT_TIMEOUT_MS="20000") as run:
         assert "one_primary" not in run.outcomes() and "heartbeat_timeout_ms" not in description(run)
 

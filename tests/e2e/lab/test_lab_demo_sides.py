@@ -119,6 +119,7 @@ def test_across_a_partition_the_chat_loses_a_write_and_paxos_does_not():
     assert "A gets OK|B gets OK\nA is gone|B is everywhere\n✗ an acknowledged write" in chat, screen
     assert "A waits|B gets OK\nA is everywhere|B is everywhere\n✓ no acknowledged" in paxos, screen
     assert "has retried" in screen and "CAP theorem" in " ".join(screen.split()), screen
+    assert "Here the chat has QUORUM=none." in screen, screen
     assert "QUORUM=majority " in screen.splitlines()[-1], screen
 
 
