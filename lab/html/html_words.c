@@ -71,6 +71,7 @@ static const struct {
     {"previous", N_("Previous")},
     {"search", N_("Search: UUID, key, value or sender")},
     {"found", N_("{0} of {1}")},
+    {"found_count", N_("found: {0}")},
     {"found_none", N_("not found")},
     {"searching", N_("searching…")},
     {"clients", N_("Clients")},

@@ -99,8 +99,13 @@ static bool blame_hold(const struct missing *missing)
     if (hold == HISTORY_NONE || find_fault(missing, "release") != HISTORY_NONE) {
         return false;
     }
-    buffer_add_string(&missing->verdict->explanation,
-                      _(": the simulated network held the command and never released it"));
+    const struct incarnation *holder = history_incarnation_of(missing->history, hold);
+    if (history_has_datagrams(missing->history) && holder != NULL && holder->crashed) {
+        explain_end(missing, holder, _(", and the held datagram was lost with it"));
+    } else {
+        buffer_add_string(&missing->verdict->explanation,
+                          _(": the simulated network held the command and never released it"));
+    }
     verdict_cite(missing->verdict, hold);
     return true;
 }

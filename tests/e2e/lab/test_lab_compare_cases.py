@@ -138,6 +138,14 @@ def test_held_and_dropped_messages_are_causes():
     assert "never released" in judge(text=log(held + "; a stop; b stop"))["delivery"]["story"]
 
 
+def test_a_datagram_dies_with_its_receiver_and_the_broker_keeps_a_command():
+    killed = (
+        'a start; b start; a send a1; a deliver a1; b fault a1 fault="hold"; lab kill target="b"; b start'
+    )
+    assert "datagram was lost with it" in judge(text=log(killed, "parte1"))["convergence"]["story"]
+    assert "judge again later" in judge(text=log(killed, "parte2"))["convergence"]["finding"]
+
+
 def test_a_command_that_is_dropped_before_the_sequencer_is_lost():
     dropped = (
         's start role="sequencer"; a start; b start; a send a1; s fault a1 fault="drop"; a connect; b connect'
