@@ -35,10 +35,6 @@ def no_writes(room):
     return set()
 
 
-def foreign_writes(room):
-    return room.foreign_writes
-
-
 def writes_in_the_history(room):
     """The writes among the last 4,096 commands before the last start of Parte 3's sequencer."""
     next_seq = int(re.findall(r'"next_seq":(\d+)', room.logged_since(room.checked))[0])
@@ -58,13 +54,13 @@ class Excuse(NamedTuple):
     stale: Callable = none  # these replicas may differ while the fault lasts
     forgets: Callable = none  # these replicas may lose the writes from before the fault
     survivors: Callable = no_writes  # but they must have these
-    takes_foreign_data: bool = False
     keeps_electing: bool = False
 
 
 NO_EXCUSE = Excuse("", "", "")
 MACHINES = "docs/machines.md"
 PARTE2 = "parte2-multipub/README.md"
+PARTE4 = "parte4-leader/README.md"
 RECOVERY = "docs/recovery.md"
 PAXOS = "paxos/README.md"
 PAXOS_RARE = "paxos/reference.md"
@@ -101,12 +97,7 @@ LOST_MAJORITY = Excuse(
 # ---- another group's data ----
 
 FOREIGN_LEADER = Excuse(
-    RECOVERY,
-    "| A leader starts with another group's data folder |",
-    "updates of an earlier leader are lost",
-    forgets=every,
-    survivors=foreign_writes,
-    takes_foreign_data=True,
+    PARTE4, "with the folder of another group. | It exits", "another group.*afresh", every, itself
 )
 FOREIGN_MEMBER = Excuse(PAXOS_RARE, "with another cluster's data |", "another cluster.*afresh", stale=itself)
 FOREIGN_SERVER = Excuse(CHAT, "| a server has another chat's data |", "another chat.*afresh", stale=itself)

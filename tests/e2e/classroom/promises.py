@@ -52,7 +52,7 @@ def find_fault_in_replicas(room, machines, survivors):
         if missing := owed - set(words) - machine.excused:
             return f"{name} lacks {len(missing)} acknowledged writes, such as {min(missing)}"
         foreign = [word for word in words if not word.startswith(room.group)]
-        if foreign and not room.may_have_foreign_data:
+        if foreign:
             return f"{name} has writes of another group, such as {foreign[0]}"
 
     if room.system.name == "parte2":  # it does not repair a replica that has lost writes
@@ -89,7 +89,6 @@ def check(room, fault=None, victim=None):
     for machine in room.machines:
         if excuse.forgets(machine, victim):
             machine.excused |= room.words_before_last_stop() - survivors
-    room.may_have_foreign_data |= excuse.takes_foreign_data
 
     writing = [] if room.is_idle else served
     wait_for_writes(writing)

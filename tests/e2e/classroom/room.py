@@ -89,8 +89,6 @@ class Room(contextlib.ExitStack):
         self.logs = {}  # the command line of each member that ever ran, by the path of its log
         self.broker = None
         self.last_stop = 0  # the number of the next word when a machine was last stopped
-        self.foreign_writes = set()  # those of the group whose data a machine has got
-        self.may_have_foreign_data = False
         self.is_idle = False
         self.stage = "the start"  # for the message of a failure
         self.checked = {}  # the sizes of the logs at the last check

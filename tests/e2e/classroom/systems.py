@@ -5,6 +5,7 @@ A write is a unique word. It becomes a key in a store, and a post in the chat.""
 import json
 import re
 
+from logs import read_log
 from machines import page_commands, page_section
 from ordem import LIMIT
 
@@ -37,6 +38,17 @@ class System:
         return room.ask(machine, [f"GET {word}"] * 6).count(VALUE) == 6
 
 
+def last_logged_store(machine):
+    """Returns the keys of the last PRINT that the machine's node has delivered since its start."""
+    for member in machine.members:
+        for event in reversed(read_log(member.log)):
+            if "snapshot" in event:
+                return sorted(event["snapshot"])
+            if event["event"] == "start":
+                break
+    return []
+
+
 class Part(System):
     """Parte 2, 3 or 4. Its row of the page is: | PART | `COMMAND` and `COMMAND` | `COMMAND` | `CLIENT` |"""
 
@@ -54,6 +66,10 @@ class Part(System):
     def read_replica(self, machine):
         local_client = self.clients[0].replace("192.168.0.10", "localhost")
         answer, _ = machine.start(local_client).communicate("PRINT\n", LIMIT)
+        if (
+            "this replica has lost" in answer
+        ):  # a node of Parte 3 refuses PRINT then, but still logs its store
+            return last_logged_store(machine)
         return sorted(json.loads(json.loads(answer or "{}").get("snapshot", "{}")))
 
 

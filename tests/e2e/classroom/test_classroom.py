@@ -164,12 +164,11 @@ def long_a_machine_joins_with_the_data_of_another_group(room, machine):
         check(other)
         for each in other.machines:
             other.stop(each)
-        room.foreign_writes = set(other.acknowledged)
         room.stop(machine)
         room.replace_data(machine, other.machines[machine.index])
     room.start(machine)
-    served = check(room, "foreign data", machine)
-    if served:
+    check(room, "foreign data", machine)
+    if can_lose_data(room.system, machine.index):
         restart_without_data(room, machine)  # as the member advises
 
 
