@@ -351,6 +351,9 @@ def test_only_the_current_leader_treats_a_logged_command_as_done():
     """The log of a leader that was replaced holds a command, and the state of the new one does not."""
     with group() as store, reserved_port() as port:
         leader = store.start("leader", "leader")
+        leader.stop()  # its log has the group's id now, and the second leader gets a copy
+        shutil.copytree(os.path.join(store.folder, "data-leader"), os.path.join(store.folder, "data-leader2"))
+        leader.restart()
         known = str(uuid.uuid4())
         leader.set("x", 1, message_uuid=known)
         leader.kill()
