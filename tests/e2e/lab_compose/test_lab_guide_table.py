@@ -401,6 +401,8 @@ def test_a_restarted_leader_and_its_followers_keep_their_values():
         guide.log(copy | {"node": "node1", "from": "disk", "epoch": 1})
         guide.log(*(copy | {"node": name, "from": "node1", "epoch": 2} for name in NODES[1:]))
         guide.ends_with("  ".join(["copy up to #1"] * 3), "  ".join(["x is apple"] * 3), AGREE)
+        guide.log(guide.step("node1", "hold", "x", "pear", seq=102))
+        wait_until(lambda: "hold #102 x = pear" in guide.last_table(), guide.text)
 
 
 def test_a_snapshot_has_the_values_of_its_sender_unless_that_peer_has_moved_on():
