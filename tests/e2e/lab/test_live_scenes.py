@@ -68,6 +68,24 @@ def test_no_break_spaces_separate_the_words_of_a_scene():
         play(scene)
 
 
+def test_a_scene_of_the_chat_chooses_its_quorum_and_an_old_one_needs_no_majority():
+    posts_alone = (
+        "step Go\nana login\nana create sala\nkill server2\nkill server3\nana pub sala oi\nexpect answered\n"
+    )
+    with tempfile.TemporaryDirectory() as folder:
+        scene = Path(folder, "one.scene")
+        for line, settings in ("", {}), ("quorum none\n", {"QUORUM": "majority"}):
+            scene.write_text(f"title One\npart parte5\n{line}{posts_alone}", encoding="utf-8")
+            status, out, errors = lab(
+                "live", "--play", "--out", f"{folder}/run{len(line)}", scene, **settings
+            )
+            assert status == 0, (line, out, errors)
+
+        scene.write_text(f"title One\npart parte5\nquorum most\n{posts_alone}", encoding="utf-8")
+        status, _, errors = lab("live", "--check", scene)
+        assert status != 0 and ':3: this line must be "quorum majority"' in errors, errors
+
+
 def long_every_scene_ends_the_same_after_a_long_pause():
     plain = play_all(3)
     paused = play_all(len(PATHS), "--pause", str(LONG_PAUSE_S))
