@@ -69,7 +69,7 @@ class ShortProject:
     def last_table(self):
         """The guide's last lines on the screen, without their prefix. Two spaces separate the columns."""
         lines = re.findall(r"^guide-1 +\| *(.*)", self.up.text(), re.M)
-        return re.sub(" {2,}", "  ", "\n".join(lines)).split("\n\n")[-1]
+        return re.sub(" {2,}", "  ", "\n".join(lines)).split("\n\n")[-1].lstrip()
 
     def wrapped_lines(self):
         return [line for line in PREFIXED.findall(self.up.output()) if len(line) > 80]
@@ -78,11 +78,15 @@ class ShortProject:
         """Attaches to a client of the chat, posts the text, and detaches. True if the client has delivered it."""
         with self.open(f"{COMPOSE} attach {client}") as terminal:
 
-            def has_posted():
-                terminal.type(text)  # input that is typed too early is lost
-                return re.search(f'deliver .*"{text}"', terminal.text())
+            def echoes():
+                if text in terminal.text():
+                    return True
+                terminal.keys("C-u", text)  # input that is typed too early is lost
+                return False
 
-            has_delivered = eventually(has_posted, 2)
+            eventually(echoes, 1)
+            terminal.keys("Enter")
+            has_delivered = eventually(lambda: re.search(f'deliver .*"{text}"', terminal.text()))
             terminal.keys("C-p", "C-q")
             terminal.ends()
             return has_delivered
