@@ -4,7 +4,6 @@
 #include "lab/history/sentence.h"
 #include "lab/report/luck.h"
 #include "lab/report/report_parts.h"
-#include "lab/report/subject.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -245,7 +244,8 @@ static void print_counts(struct page *page)
     buffer_add_string(line, "  ");
     if (run != NULL) {
         bool lacks_majority = run_has_quorum(run) && run->quorum != NULL && !run_needs_majority(run);
-        buffer_add_format(line, "%s, %s%s: ", run->part, run_program_title(run), lacks_majority ? ", QUORUM=none" : "");
+        buffer_add_format(line, "%s, %s%s: ", run->part, run_program_title(run),
+                          lacks_majority ? ", QUORUM=none" : "");
     }
     buffer_add_format(line, ngettext("%" PRIu64 " node", "%" PRIu64 " nodes", judgement->nodes),
                       judgement->nodes);

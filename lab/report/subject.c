@@ -1,4 +1,5 @@
-#include "lab/report/subject.h"
+/* Finds out what a report judges: which part, which of its programs, and which run. */
+#include "lab/report/report.h"
 
 #include "common/base/words.h"
 #include "common/system/file.h"

@@ -74,10 +74,12 @@ def test_the_table_of_hashes_has_every_release():
 
 def test_the_scenes_that_the_last_release_saved_end_with_their_violation():
     with saved("scenes", "ca4bffcf") as folder:
-        for scene in "chat/writes_kept", "paxos/agreement", "parte3/run":
-            logs = f"{folder}/{scene}.logs"
+        scenes = sorted(Path(folder).glob("*/*.scene"))
+        assert len(scenes) == 3
+        for scene in scenes:
+            logs = f"{scene}.logs"
             status, out, errors = lab(
-                "live", "--play", "--out", logs, f"{folder}/{scene}.scene", AMQP_URL=shared_broker().url
+                "live", "--play", "--out", logs, str(scene), AMQP_URL=shared_broker().url
             )
             assert status == 0 and "✗" in out, (scene, out, errors)
 

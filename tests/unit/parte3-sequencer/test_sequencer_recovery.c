@@ -1,4 +1,4 @@
-/* parte3-sequencer/sequencer_recovery and checkpoint: the sequencer's decisions after a failure. The history
+/* parte3-sequencer/recovery: the sequencer's decisions after a failure. The history
  * has room for four commands. */
 #include "parte3-sequencer/recovery/sequencer_recovery.h"
 
