@@ -41,7 +41,7 @@ $(wasm_out)/common/base/uuid.o: wasm_flags += -D'getrandom(to, size, flags)=-1'
 
 lesson_parts := parte1 parte2 parte3 parte4
 lesson_modules := $(patsubst %,$(lesson_out)/%.wasm,$(lesson_parts) paxos)
-lesson_common := actions hold_back memory message json/json json/json_scan
+lesson_common := actions command hold_back memory message json/json json/json_scan replica/ids
 lesson_common += $(addprefix base/,buffer error random recent text uuid)
 lesson_objects := $(lesson_common:%=$(wasm_out)/common/%.o) $(wasm_out)/lab/lesson/nodes/stand_ins.o
 
