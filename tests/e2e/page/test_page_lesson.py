@@ -12,7 +12,7 @@ from pathlib import Path
 
 from files import read
 from lesson_page import ARRIVALS, STEPS, TAKEOVER, Lesson
-from ordem import ROOT, scratch_folder
+from ordem import ROOT, scratch_folder, wait_until
 from tap import main
 from web_page import DELETE, DOWN, ENTER, PAGE_DOWN, PAGE_UP, TAB, WebPage
 
@@ -70,7 +70,7 @@ PLAY_RANDOMLY = """
     }
 """
 # The width, the height, and whether the code is open. On a phone, the code is below the stage.
-SCREENS = ((1280, 720, False), (1280, 720, True), (390, 844, False))
+SCREENS = ((1280, 720, False), (1280, 720, True), (1366, 650, False), (390, 844, False))
 RANDOM_RUNS = 4 * int(os.environ.get("SEEDS", "1"))  # in each step
 
 
@@ -321,6 +321,48 @@ def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
             lesson.deliver_all()
             assert lesson.verdict() == verdict, (first, second)
         assert sorted(lesson.values()) == ["B", "C", "C"]
+
+
+# Tier: submission
+def long_the_main_button_refuses_to_crash_the_last_node():
+    lesson = new_lesson()
+    page = lesson.page
+    lesson.go(4)
+    for node in (2, 3):
+        lesson.deliver_all()
+        page.press(f"#lesson [data-card=node{node}] .crash")
+    lesson.deliver_all()
+    assert page.text("#lesson-buttons .main") == "Crash the leader"
+    lesson.click("#lesson-buttons .main")
+    assert page.text("#lesson .tip") == "One node must keep running."
+    assert len(page.texts("#lesson .card.down")) == 2 and page.browser.errors() == []
+    page.browser.picture("lesson-last-node", whole=False)
+
+
+def long_the_main_button_works_after_any_two_crashes():
+    lesson = new_lesson()
+    for step, nodes in product(STEPS, permutations((1, 2, 3), 2)):
+        lesson.go(step)
+        lesson.press("reset")
+        for node in nodes:
+            lesson.page.press(f"#lesson [data-card=node{node}] .crash")
+        lesson.deliver_all()
+        lesson.press("main")
+        lesson.deliver_all()
+        assert lesson.page.browser.errors() == [], (step, nodes)
+
+
+def long_the_link_of_the_recap_leaves_the_lesson_open():
+    lesson = new_lesson()
+    browser = lesson.page.browser
+    lesson.go(TAKEOVER)
+    play_the_last_step(lesson)
+    list_tabs = functools.partial(browser.ask, "GET", f"/session/{browser.session}/window/handles")
+    tabs = set(list_tabs())
+    lesson.click("#onward-page")
+    (other,) = wait_until(lambda: set(list_tabs()) - tabs, "a second tab")
+    browser.devtools("Target.closeTarget", targetId=other)
+    assert lesson.page.is_shown("#onward") and lesson.verdict() == "An acknowledged write is gone."
 
 
 def long_one_key_of_a_remote_leads_through_the_whole_lesson():

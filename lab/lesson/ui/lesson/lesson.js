@@ -375,7 +375,9 @@ export class Lesson {
     }
     if (victim) {
       const label = say(victim === "sequencer" ? "crashSequencer" : "crashLeader");
-      return { label, perform: () => this.#choose({ kind: "crash", to: victim }) };
+      const [{ obstacle, perform }] = this.#findCardActions(this.#run.cluster.process(victim), outcome);
+      const refuse = () => this.stage.explain(`[data-card=${victim}] .crash`);
+      return { label, perform: obstacle === undefined ? perform : refuse };
     }
     if (result === "lucky" || (result === "stop" && name === "paxos")) {
       return { label: say("tryAgain"), perform: () => this.#start([]) };
