@@ -17,8 +17,8 @@ from math import isfinite
 from typing import Any, Callable, NoReturn
 
 import ordem_step as step
-from ordem_both import DICTS, SENT_AS, Dict, Key, Tuple, let_mix_with_lists
 from ordem_step import Misuse
+from ordem_tuples import Tuple, let_mix_with_lists
 
 WRAPPER = '{"$":'
 
@@ -116,7 +116,7 @@ def _key_text(key: Any) -> str:
 
 
 def _wrap(value: Any) -> Any:
-    kind = SENT_AS.get(type(value), type(value))
+    kind = tuple if type(value) is Tuple else type(value)
     name = kind.__name__
     if kind is str or kind is int or kind is bool or value is None:
         return value
@@ -222,14 +222,13 @@ def unwrap(value: Any) -> Any:
     if name == "tuple":
         return Tuple(unwrap(content))
     if name == "dict":
-        keys = [Key(key) if type(key) is int else unwrap(key) for key in value["$keys"]]
-        return Dict(zip(keys, map(unwrap, content.values())))
+        return dict(zip(map(unwrap, value["$keys"]), map(unwrap, content.values())))
     if name in _COLLECTIONS:
-        return _collect(_COLLECTIONS[name], unwrap(content))
+        return _COLLECTIONS[name](unwrap(content))
     if name == "defaultdict":
         default = value["$default"]
         factory: Any = _FACTORIES[default] if isinstance(default, str) else partial(unwrap, default[0])
-        return _collect(defaultdict, unwrap(content), factory)
+        return defaultdict(factory, unwrap(content))
     if name == "deque":
         return deque(unwrap(content), value["$maxlen"])
     if name == "float":
@@ -241,10 +240,6 @@ def unwrap(value: Any) -> Any:
         kind = getattr(import_module(module), name)
         return (getattr(kind, method) if method else kind)(content)
     return _unwrap_object(value)
-
-
-def _collect(kind: type, items: Any, *settings: Any) -> Any:
-    return (DICTS[kind] if type(items) is Dict else kind)(*settings, items)
 
 
 def _unwrap_object(value: dict[str, Any]) -> Any:

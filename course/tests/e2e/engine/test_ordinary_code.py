@@ -169,7 +169,8 @@ PYTHON_TYPES = """
         exact, pair, keys, _, sevens = got
         wrong = [repr(b) for a, b in zip(EXACT, exact) if a != b or type(a) is not type(b)]
         assert got == sent() and sevens["new"] == 7 and pair in {(2, "a")} and (1, "b") < pair < (2, "b")
-        assert pair == [2, "a"] and pair + [1] == [2, "a", 1] and keys["1"] == "a"  # as plain JSON gives them
+        assert pair == [2, "a"] and pair + [1] == [2, "a", 1]  # as plain JSON gives it
+        assert keys[1] == "a" and "1" not in keys
         node.output({"type": "checked", "wrong": wrong})
 """
 PYTHON_CHECKS = """
@@ -218,14 +219,9 @@ PYTHON_AS_JSON = """
         assert [1, "b"] < stamp < [2, "b"] and stamp == [2, "a"] and [0] + stamp + [1] == [0, 2, "a", 1]
         assert type(stamp) is Stamp and stamp in {(2, "a")} and stamp + (1,) == (2, "a", 1)
         for clock, original in zip(clocks, sent()[1:]):
-            assert isinstance(clock, type(original)) and clock == original and clock == {"0": 5, "1": 6}
-            assert [key for key in clock if key != "0"] == [1]
-            assert ["n" + key for key in clock] == ["n0", "n1"]
-            assert [[7, 8][key] + key for key in clock] == [7, 9] and clock.copy()["1"] == 6
-            clock["1"] += 1
-            assert clock.pop("0") == 5 and clock == {1: 7}
+            assert type(clock) is type(original) and clock == original
         node.save("again", clocks)
-        node.output({"type": "checked", "wrong": [node.load("again")[-1]["2"]]})
+        node.output({"type": "checked", "wrong": [node.load("again")[-1][2]]})
 """
 JAVASCRIPT_AS_JSON = """
     class Entry { term = 1; #cache; cached() { return this.#cache; } }

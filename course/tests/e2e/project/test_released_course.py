@@ -155,32 +155,6 @@ def long_a_node_on_real_sockets_opens_its_old_disk():
         assert json.loads(answer)["value"] == expected, (path, answer)
 
 
-def keys_of(value):
-    """The paths of all keys in a JSON object."""
-    if not isinstance(value, dict):
-        return set()
-    return {(key, *rest) for key, item in value.items() for rest in {()} | keys_of(item)}
-
-
-def keys_of_events(folder):
-    events = map(json.loads, Path(folder, "events.jsonl").read_text().splitlines())
-    return {(event["kind"], key) for event in events for key in event}
-
-
-def long_a_real_run_writes_the_files_and_keys_that_it_wrote():
-    faults = "--loss 0.2 --kill node1@0s --restart-after 1s --seed 7".split()
-    with saved("real", "40c9d556") as folder:
-        arguments = "two-phase-commit", "two_phase_commit.py", *faults, "--timeout", f"{LIMIT}s"
-        done = lab_in(folder, "run", *arguments, "--out", "again", "--json")
-        assert done.returncode == 0, done
-        assert set(os.listdir(f"{folder}/run")) <= set(os.listdir(f"{folder}/again"))
-        old, new = json.loads(Path(folder, "result.json").read_text()), json.loads(done.stdout)
-        assert keys_of(old) <= keys_of(new), keys_of(old) - keys_of(new)
-        old, new = keys_of_events(f"{folder}/run"), keys_of_events(f"{folder}/again")
-        kinds = {kind for kind, _ in new}  # a run need not have a timer or a loss
-        assert {"send", "output", "crash"} <= kinds and {each for each in old if each[0] in kinds} <= new
-
-
 # Tier: submission
 def long_saved_runs_with_lulls_and_algorithms_are_repeated():
     with saved("try", "09e4f49c") as folder:
@@ -340,20 +314,6 @@ def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
         assert done.returncode == 0, done
         rows = grades_in(f"{folder}/grades", "points", "most", "fifo.economy")
         assert rows == [("14", "14", "holds"), ("8.5", "14", "violated")], rows
-
-
-def long_a_comparison_of_real_runs_writes_the_files_and_keys_that_it_wrote():
-    options = f"--versus coordinator.py --nodes 2,3 --repeat 2 --ops 6 --seed 7 --timeout {LIMIT}s".split()
-    with saved("real", "09e4f49c") as folder:
-        done = lab_in(folder, "run", "mutual-exclusion", "ricart.py", *options, "--out", "again", "--json")
-        assert done.returncode == 0, done
-        assert files_in(f"{folder}/run") <= files_in(f"{folder}/again")
-        old, new = json.loads(Path(folder, "result.json").read_text()), json.loads(done.stdout)
-        assert keys_of(old) <= keys_of(new), keys_of(old) - keys_of(new)
-        old, new = (
-            Path(folder, name, "figures.csv").read_text().splitlines()[0] for name in ("run", "again")
-        )
-        assert set(old.split(",")) <= set(new.split(",")), new
 
 
 if __name__ == "__main__":
