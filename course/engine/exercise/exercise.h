@@ -129,7 +129,8 @@ struct exercise_level {
     } requests;
     struct request_form finally;
     int steps, calm_ms;
-    bool has_turns; /* most runs give the nodes one request or time-out after the other */
+    bool has_turns;     /* most runs give the nodes one request or time-out after the other */
+    bool has_comebacks; /* in many runs, a node is replaced and returns, and then its old messages arrive */
     /* 0 if the level has a share of the exercise's work. With the same number, a gentle level searches a
      * fifth as much as a full one. */
     int own_work_percent;
@@ -185,6 +186,7 @@ struct exercise {
     bool has_ladder;                /* its settings have a `points` line */
     struct exercise_level defaults; /* the settings before the first level */
 
+    const char *default_algorithm;              /* applies unless the user or stored terms choose; or NULL */
     const char *algorithm;                      /* its name, or NULL: see algorithm.h */
     const char *algorithm_check[CHECK_MAX + 1]; /* as `check` */
 };

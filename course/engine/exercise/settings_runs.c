@@ -258,7 +258,11 @@ static int read_calm(struct settings_reader *reader, struct text rest)
 static int read_search(struct settings_reader *reader, struct text rest)
 {
     reader->level->has_turns = text_is(rest, "turns");
-    return text_is_one_of(rest, "turns usual") ? 0 : settings_refuse_form(reader, "search turns|usual");
+    reader->level->has_comebacks = text_is(rest, "comebacks");
+    if (!text_is_one_of(rest, "turns comebacks usual")) {
+        return settings_refuse_form(reader, "search turns|comebacks|usual");
+    }
+    return 0;
 }
 
 const struct setting settings_of_runs[] = {

@@ -19,6 +19,7 @@
 
 #define CHANCE_OF_LAST_REQUEST 0.6 /* in an ambush */
 #define CHANCE_OF_TIMER_TURN   0.3
+#define BACKLOG_MAX            4 /* messages */
 
 static bool chance(struct nemesis *nemesis, const char *tactic, double probability)
 {
@@ -116,6 +117,63 @@ static const struct move *continue_stale_replies(struct nemesis *nemesis, const 
     return found;
 }
 
+static bool is_on_link(const struct move *move, int sender, int receiver)
+{
+    return move->kind == MOVE_DELIVER && move->peer == sender && move->node == receiver;
+}
+
+/* The message with which the previous step has answered a message, or NULL. */
+static const struct move *find_reply(const struct nemesis *nemesis, const struct world *world)
+{
+    const struct move *previous = &nemesis->previous;
+
+    for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
+        if (previous->kind == MOVE_DELIVER && is_on_link(offer, previous->node, previous->peer) &&
+            world_find_packet(world, offer->message)->step == world->trace.count) {
+            return offer;
+        }
+    }
+    return NULL;
+}
+
+/* Begins with any message of the driver that its opponent has not received. */
+static const struct move *begin_backlog(struct nemesis *nemesis, const struct world *world)
+{
+    const struct phase *phase = &nemesis->phase;
+    const struct move *found = NULL;
+    int count = 0;
+
+    for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
+        if (is_on_link(offer, phase->driver, phase->opponent) && !offer->is_again &&
+            draw(nemesis, ++count) == 0) {
+            found = offer;
+        }
+    }
+    if (found != NULL) {
+        nemesis->backlog = (struct backlog){BACKLOG_MAX, *found};
+    }
+    return found;
+}
+
+static const struct move *continue_backlog(struct nemesis *nemesis, const struct world *world)
+{
+    struct backlog *backlog = &nemesis->backlog;
+    const struct move *found = backlog->left > 0 ? find_reply(nemesis, world) : NULL;
+
+    if (found != NULL || backlog->left == 0 || --backlog->left == 0) {
+        return found;
+    }
+    for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
+        bool is_older = is_on_link(offer, backlog->last.peer, backlog->last.node) &&
+                        offer->message < backlog->last.message;
+        if (is_older && (found == NULL || offer->message > found->message)) {
+            found = offer;
+        }
+    }
+    *backlog = found != NULL ? (struct backlog){backlog->left, *found} : (struct backlog){0};
+    return found;
+}
+
 /* The node that has output something since the last call, or -1. */
 static int find_speaker(struct nemesis *nemesis, const struct world *world)
 {
@@ -130,6 +188,29 @@ static int find_speaker(struct nemesis *nemesis, const struct world *world)
     return speaker;
 }
 
+/* Each driver gets a request after its first output. The opponent is then cut off at once. The first driver
+ * goes on until its next output, which a backlog follows in each phase but the first.
+ */
+static const struct move *answer_in_comeback(struct nemesis *nemesis, const struct world *world, int speaker)
+{
+    struct phase *phase = &nemesis->phase;
+    bool is_opponent = phase->number % 2 == 0;
+
+    if (speaker != phase->driver) {
+        return NULL;
+    }
+    if (is_opponent) {
+        nemesis->steps_left = 1;
+        return phase_find_offer(phase, world, MOVE_REQUEST, speaker);
+    }
+    if (nemesis->asked_phase != phase->number) {
+        nemesis->asked_phase = phase->number;
+        return phase_find_offer(phase, world, MOVE_REQUEST, speaker);
+    }
+    nemesis->steps_left = world->trace.size; /* for the messages that are under way */
+    return phase->number > 1 ? begin_backlog(nemesis, world) : NULL;
+}
+
 static const struct move *answer_output(struct nemesis *nemesis, const struct world *world)
 {
     const struct swarm *swarm = &nemesis->phase.swarm;
@@ -137,6 +218,9 @@ static const struct move *answer_output(struct nemesis *nemesis, const struct wo
 
     if (speaker < 0) {
         return NULL;
+    }
+    if (swarm->is_comeback) {
+        return answer_in_comeback(nemesis, world, speaker);
     }
     bool is_ambush = chance(nemesis, "ambush", swarm->ambush);
     bool is_asked = is_ambush ? chance(nemesis, "last-request", CHANCE_OF_LAST_REQUEST)
@@ -282,7 +366,9 @@ static const struct move *choose_offer(struct nemesis *nemesis, const struct wor
 {
     static const struct {
         const struct move *(*choose)(struct nemesis *, const struct world *);
-    } tactics[] = {{continue_stale_replies}, {answer_output}, {crash_between_phases}, {revive}, {duplicate}};
+    } tactics[] = {{continue_backlog}, {continue_stale_replies},
+                   {answer_output},    {crash_between_phases},
+                   {revive},           {duplicate}};
     const struct move *offer = NULL;
 
     steer(nemesis, world);

@@ -11,11 +11,12 @@ struct nemesis {
     struct phase phase;
     struct counting counting;
     struct move previous;
-    size_t observed;     /* the observations that it has looked at */
-    unsigned seen_phase; /* the number of the phase in which it chose the previous step */
-    int steps_left;      /* until the phase ends; 0 if that is open */
-    bool is_busy;        /* see swarm_draw */
-    bool ends_wait;      /* the chosen step was due at the end of a lull */
+    size_t observed;      /* the observations that it has looked at */
+    unsigned seen_phase;  /* the number of the phase in which it chose the previous step */
+    unsigned asked_phase; /* in a comeback, the last one in which the first driver got a request */
+    int steps_left;       /* until the phase ends; 0 if that is open */
+    bool is_busy;         /* see swarm_draw */
+    bool ends_wait;       /* the chosen step was due at the end of a lull */
 
     /* What a storm does first with the event that was due at the end of its lull. */
     enum opening {
@@ -32,6 +33,12 @@ struct nemesis {
         uint64_t question; /* the hash of a type */
         uint32_t packets_before;
     } stale;
+
+    /* Messages that have waited on one link. They arrive in reverse order, and each is answered at once. */
+    struct backlog {
+        int left;         /* the number that is still to come, with the present one; 0 without a backlog */
+        struct move last; /* the delivery of the present one */
+    } backlog;
 };
 
 /* Draws a new swarm configuration for the rest of the run, which may have steps already. */

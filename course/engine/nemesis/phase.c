@@ -79,6 +79,14 @@ void phase_first(struct phase *phase, struct random *random, const struct world 
     draw_driver(phase, world);
 }
 
+/* It has no other faults, so that it gets through its three phases. */
+void phase_first_of_comeback(struct phase *phase, const struct world *world)
+{
+    phase->swarm = (struct swarm){.is_duel = true, .is_comeback = true, .weights[CLASS_FRESH] = 1};
+    phase->is_lonely = true;
+    draw_driver(phase, world);
+}
+
 void phase_next(struct phase *phase, const struct world *world)
 {
     begin(phase, world);

@@ -20,6 +20,9 @@ struct phase {
 /* Draws a swarm configuration, and the first phase of a run or of its continuation. */
 void phase_first(struct phase *phase, struct random *random, const struct world *world, bool is_busy);
 
+/* Makes the first phase that of a comeback. */
+void phase_first_of_comeback(struct phase *phase, const struct world *world);
+
 void phase_next(struct phase *phase, const struct world *world);
 
 /* Replaces the group by another majority, which includes the node. In a duel, the opponent keeps its group.

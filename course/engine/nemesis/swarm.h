@@ -20,7 +20,7 @@ enum offer_class {
 };
 
 /* A round is a step in which a node sends to all others, and a later round is one that a message causes. The
- * fields after `is_duel` are probabilities. */
+ * fields after `is_comeback` are probabilities. */
 struct swarm {
     double weights[CLASS_COUNT];
     bool has_one_group; /* all nodes act in each phase */
@@ -36,6 +36,10 @@ struct swarm {
     uint64_t straggler_seed; /* decides which messages straggle */
 
     bool is_duel; /* two drivers take turns, with majorities that share one node */
+
+    /* A duel in which the first driver begins with all nodes. Its opponent is cut off after one output and a
+     * request. The first driver returns, and its old messages reach the opponent at last. */
+    bool is_comeback;
 
     double lonely;      /* a phase's driver talks with all others, but not with itself */
     double ambush;      /* a node that outputs something is cut off, often after a last request */

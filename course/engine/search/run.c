@@ -107,6 +107,9 @@ static void begin_choosing(struct run *run)
         try_amnesia(run);
     }
     nemesis_begin(&run->nemesis, &run->random, world, run->plan.is_busy);
+    if (run->plan.is_comeback) {
+        phase_first_of_comeback(&run->nemesis.phase, world);
+    }
     counting_begin(&run->nemesis.counting, run->plan.first_count_max, run->plan.count_max);
     run->state = RUN_CHOOSES;
 }

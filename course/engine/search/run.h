@@ -17,6 +17,7 @@ struct run_plan {
     int count_max;         /* the events that a node may count in a row (counting.h) */
     int first_count_max;   /* until a node has not acted after so many */
     bool is_busy;          /* see swarm_draw */
+    bool is_comeback;      /* see struct swarm */
     bool ends_calmly;      /* for the search */
     bool notes_situations; /* for a corpus */
     bool has_forgotten;    /* of the situation that `start` leads to */

@@ -9,6 +9,7 @@
  *
  *   busy          mutual-exclusion/mutex-deep-deadlock.py at reorders
  *   busy-scripts  mutual-exclusion/mutex-deep-deadlock.py at reorders
+ *   comeback      raft/commits-beyond-the-new-entries+mute at replication
  *   corpus        raft/longer-log-wins+mute at new-leader
  *   depth         raft/figure-8+mute at new-leader
  *   early-calm    election/no-election-after-a-restart at returns
@@ -55,6 +56,7 @@
 #define CHANCE_OF_DEPTH        0.85
 
 /* Of the runs of a solution without disks: in general, and if clients repeat scripts of several items. */
+#define CHANCE_OF_COMEBACK     0.1
 #define CHANCE_OF_BUSY_RUN     0.15
 #define CHANCE_OF_BUSY_SCRIPTS 0.5
 #define BUSY_PERCENT           150 /* of the level's steps */
@@ -242,6 +244,11 @@ static struct run_plan plan_run(struct search *search, bool ends_calmly)
     if (search->way.count > 0) {
         plan.start = search->way;
         plan.steps = (size_t)search->level->steps;
+    } else if (search->level->has_comebacks &&
+               tactic_chance("comeback", &search->random, CHANCE_OF_COMEBACK)) {
+        plan.start = draw_settings(search, 0);
+        plan.steps = (size_t)search->level->steps;
+        plan.is_comeback = plan.start.size > 2; /* a duel needs a third node */
     } else if (experience->corpus.count == 0 &&
                tactic_chance("busy", &search->random, chance_of_busy_run(search->level))) {
         plan_busy_run(search, &plan);
