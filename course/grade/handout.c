@@ -30,7 +30,8 @@ static const char *const usage =
        "  --language NAME     only python, java, javascript or c (all that the task has)\n"
        "  --out DIR           a new or empty folder (handout-TASK)\n"
        "  --points FILE       your own points, instead of the default ones\n"
-       "  --algorithm NAME    demand an algorithm that the exercise's page names\n"
+       "  --algorithm NAME    demand an algorithm that the exercise's page names;\n"
+       "                      any: do not demand the outputs of raft and consensus\n"
        "  --up-to LEVEL       only the first levels of an exercise\n"
        "  --seed N            selects the schedules for the whole class (random)\n"
        "  --solution FILE     code that must earn all points; it is not handed out\n"
@@ -323,7 +324,8 @@ static int run(struct grading *grading, int argc, char **argv, struct error *err
         return error_set(error, ERROR_CONFIG,
                          "a short program has no handout: students edit it in their clones");
     }
-    if (task_choose(grading, argv[optind], error) != 0 || check_task(grading, error) != 0) {
+    if (task_choose(grading, argv[optind], error) != 0 || check_task(grading, error) != 0 ||
+        task_demand_default_algorithm(grading, error) != 0) {
         return error->code;
     }
     struct buffer remarks = {0};

@@ -97,7 +97,7 @@ static void warn_of_any_algorithm(const struct grading *grading)
 {
     struct arguments names = {0};
 
-    if (grading->interface == INTERFACE_NODE) {
+    if (grading->interface == INTERFACE_NODE && grading->exercise.default_algorithm == NULL) {
         algorithm_list(&grading->exercise, &names);
     }
     if (names.count > 0) {
@@ -144,7 +144,14 @@ static int adopt(struct grading *grading, const struct arguments *handouts, stru
     return task_inherit_algorithm(grading, points, error);
 }
 
-int handout_terms_adopt(struct grading *grading, struct error *error)
+static bool demands_default_algorithm(const struct grading *grading, const char *points)
+{
+    const char *name = grading->exercise.default_algorithm;
+
+    return name != NULL && text_is(text_of(rubric_find_algorithm(points)), name);
+}
+
+int handout_terms_adopt(struct grading *grading, bool had_no_algorithm, struct error *error)
 {
     const struct grade_options *options = &grading->options;
     struct arguments handouts = {0};
@@ -154,7 +161,12 @@ int handout_terms_adopt(struct grading *grading, struct error *error)
         return 0; /* a part's handout is that of its rule */
     }
     list_handouts(grading, &handouts);
-    if (options->points != NULL || options->algorithm != NULL || options->up_to != NULL) {
+    if (handouts.count > 0) {
+        had_no_algorithm = !demands_default_algorithm(grading, handouts.items[0]);
+    }
+    if (!had_no_algorithm && task_demand_default_algorithm(grading, error) != 0) {
+        code = ERROR_CONFIG;
+    } else if (options->points != NULL || options->algorithm != NULL || options->up_to != NULL) {
         warn_of_other_terms(grading, &handouts);
     } else if (handouts.count == 0) {
         warn_of_any_algorithm(grading);

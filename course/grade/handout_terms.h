@@ -6,7 +6,8 @@
 #include "course/grade/task/grading.h"
 
 /* Looks for the task's handouts in the current folder, adopts their terms, and says so. Terms in the options
- * win. ERROR_CONFIG if the handouts have different terms. */
-int handout_terms_adopt(struct grading *grading, struct error *error);
+ * win. The exercise's default algorithm applies, unless the handout demands none. Without a handout, the
+ * earlier grades decide that. ERROR_CONFIG if the handouts have different terms. */
+int handout_terms_adopt(struct grading *grading, bool had_no_algorithm, struct error *error);
 
 #endif

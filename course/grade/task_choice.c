@@ -145,24 +145,39 @@ bool task_is_solved_in(const struct grading *grading, const char *path)
     return found[grading->interface];
 }
 
+/* `name` may be NULL. */
+static int demand_algorithm(struct grading *grading, const char *name, struct error *error)
+{
+    if (name == NULL) {
+        return 0;
+    }
+    if (algorithm_apply(&grading->exercise, name, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    rubric_init_exercise(&grading->rubric, &grading->exercise);
+    return 0;
+}
+
 int task_inherit_algorithm(struct grading *grading, const char *points, struct error *error)
 {
-    const char *own = grading->rubric.algorithm;
+    const char *own =
+        grading->rubric.algorithm != NULL ? grading->rubric.algorithm : grading->options.algorithm;
     const char *inherited = grading->interface == INTERFACE_NODE ? rubric_find_algorithm(points) : NULL;
 
-    if (own != NULL && !text_is(text_of(inherited), own)) {
+    if (own != NULL && strcmp(inherited != NULL ? inherited : ALGORITHM_ANY, own) != 0) {
         return error_set(error, ERROR_CONFIG,
                          "the class was not graded with the algorithm %.40s: grade the whole class again, or "
                          "choose another --out",
                          own);
     }
-    if (own == NULL && inherited != NULL) {
-        if (algorithm_apply(&grading->exercise, inherited, error) != 0) {
-            return ERROR_CONFIG;
-        }
-        rubric_init_exercise(&grading->rubric, &grading->exercise);
-    }
-    return 0;
+    return own == NULL ? demand_algorithm(grading, inherited, error) : 0;
+}
+
+int task_demand_default_algorithm(struct grading *grading, struct error *error)
+{
+    bool is_chosen = grading->options.algorithm != NULL || grading->options.points != NULL;
+
+    return is_chosen ? 0 : demand_algorithm(grading, grading->exercise.default_algorithm, error);
 }
 
 int task_choose(struct grading *grading, const char *name, struct error *error)

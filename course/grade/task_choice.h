@@ -14,6 +14,10 @@ int task_choose(struct grading *grading, const char *name, struct error *error);
 /* Demands the algorithm that a class's file of points names. ERROR_CONFIG if the options name another. */
 int task_inherit_algorithm(struct grading *grading, const char *points, struct error *error);
 
+/* Demands the exercise's default algorithm, unless the options choose. A file of points does that also if it
+ * names none. ERROR_CONFIG. */
+int task_demand_default_algorithm(struct grading *grading, struct error *error);
+
 /* True if a file, a folder or an archive has code with the interface of the chosen task. */
 bool task_is_solved_in(const struct grading *grading, const char *path);
 

@@ -3,7 +3,6 @@
 $(filter $(OUT)/course/%,$(test_programs)): $(course_library)
 test-long: setup_groups += windows
 test-long: build/windows/lab.exe
-bench: $(OUT)/course/tests/tools/try_once
 
 fuzzed_folders := engine/base engine/exercise engine/program engine/system engine/world grade/base grade/class
 build/fuzz/fuzz_nodes build/fuzz/fuzz_student_list build/fuzz/fuzz_worksheet: build/fuzz/libcourse.a

@@ -242,13 +242,24 @@ static void word_fifo_result(const struct exercise_answer *answer, struct buffer
     }
 }
 
+static void word_failure_remarks(const struct exercise_answer *answer, struct buffer *out)
+{
+    word_fifo_result(answer, out);
+    if (score_find_missing_outputs(answer->evaluation) >= 0) {
+        buffer_add_string(out,
+                          _("No points yet: without the outputs that the task describes, the lab would miss "
+                            "mistakes. Add them, or practise with any algorithm (--algorithm any)."));
+        buffer_add_char(out, '\n');
+    }
+}
+
 void exercise_answer_add_remarks(const struct exercise_answer *answer, struct buffer *out)
 {
     word_costs(answer->evaluation, out);
     if (answer->passes) {
         word_complete_levels(answer->evaluation, out);
     } else {
-        word_fifo_result(answer, out);
+        word_failure_remarks(answer, out);
     }
 }
 
@@ -282,7 +293,7 @@ void exercise_answer_print(const struct exercise_answer *answer)
     if (answer->passes) {
         print_pass(answer);
     } else {
-        word_fifo_result(answer, &remarks);
+        word_failure_remarks(answer, &remarks);
         print_paragraphs("", &remarks);
     }
     if (answer->has_score) {

@@ -11,9 +11,6 @@ struct exercise_answer {
     uint64_t seed;
     const char *command; /* "lab try raft raft.py", as a shell needs it */
 
-    /* If not NULL, it has the results of the full levels, which `evaluation` has left out. */
-    const struct evaluation *full_levels;
-
     bool passes;
 
     bool has_score;
@@ -28,7 +25,7 @@ struct exercise_answer {
 
 void exercise_answer_print(const struct exercise_answer *answer);
 
-/* Appends the remarks on costs, complete searches and FIFO channels, one on each line. */
+/* Appends the remarks on costs, complete searches, FIFO channels and missing outputs, one on each line. */
 void exercise_answer_add_remarks(const struct exercise_answer *answer, struct buffer *out);
 
 /* If the first level that fails reorders messages, but a FIFO level before it has already seen this guarantee

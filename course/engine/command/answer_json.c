@@ -78,13 +78,6 @@ static void add_level_points(struct buffer *out, const struct score *score, cons
     buffer_add_string(out, "]}");
 }
 
-static const struct evaluation *evaluation_at(const struct exercise_answer *answer, int level)
-{
-    bool is_gentle = has_bit(exercise_gentle_levels(answer->evaluation->harness.exercise), level);
-
-    return answer->full_levels != NULL && !is_gentle ? answer->full_levels : answer->evaluation;
-}
-
 static void add_levels(struct buffer *out, const struct exercise_answer *answer)
 {
     static const char *const outcomes[] = {[LEVEL_NOT_TRIED] = "unknown",
@@ -92,10 +85,10 @@ static void add_levels(struct buffer *out, const struct exercise_answer *answer)
                                            [LEVEL_PASSES_SO_FAR] = "holds_so_far",
                                            [LEVEL_FAILS] = "violated",
                                            [LEVEL_TOO_SLOW] = "unknown"};
-    const struct exercise *exercise = answer->evaluation->harness.exercise;
+    const struct evaluation *evaluation = answer->evaluation;
+    const struct exercise *exercise = evaluation->harness.exercise;
 
     for (int i = 0; i < exercise->level_count; i++) {
-        const struct evaluation *evaluation = evaluation_at(answer, i);
         json_add_string(out, i > 0 ? "," : ",\"levels\":{", text_of(exercise->levels[i].key));
         json_add_string(out, ":{\"outcome\":", text_of(outcomes[evaluation->outcomes[i]]));
         add_flag(out, ",\"challenge\":", exercise->levels[i].is_challenge);
@@ -118,8 +111,8 @@ static void add_totals(struct buffer *out, const struct exercise_answer *answer)
     uint64_t steps = 0;
 
     for (int level = 0; level < LEVELS_MAX; level++) {
-        runs += evaluation_at(answer, level)->levels[level].runs;
-        steps += evaluation_at(answer, level)->levels[level].steps;
+        runs += answer->evaluation->levels[level].runs;
+        steps += answer->evaluation->levels[level].steps;
     }
     json_add_int(out, ",\"runs\":", (int64_t)runs);
     json_add_int(out, ",\"steps\":", (int64_t)steps);
@@ -142,8 +135,7 @@ static void add_score(struct buffer *out, const struct score *score)
 {
     json_add_int(out, ",\"points\":{\"earned\":", score->points);
     json_add_int(out, ",\"most\":", LADDER_POINTS);
-    json_add_int(out, ",\"clean_percent\":", score->points); /* scripts for 1.3.0 expect these three keys */
-    buffer_add_string(out, ",\"baseline\":null,\"repeated_percent\":null}");
+    buffer_add_char(out, '}');
 }
 
 static void add_failure(struct buffer *out, const struct exercise_answer *answer)

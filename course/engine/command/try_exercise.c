@@ -56,7 +56,8 @@ void exercise_print_help(void)
              "EXERCISE is the path of a folder with an exercise.txt, or one of these:\n"
              "%s"
              "\n"
-             "  --algorithm NAME   also demand an algorithm that the exercise's page names\n"
+             "  --algorithm NAME   also demand an algorithm that the exercise's page names;\n"
+             "                     any: do not demand the outputs of raft and consensus\n"
              "  --again            repeat the last failing run, with every step\n"
              "  --seed N           try other runs (default: 1)\n"
              "  --level NAME       try only this level\n"
@@ -177,8 +178,11 @@ static int find_names(struct job *job, struct error *error)
 {
     struct exercise *exercise = &job->exercise;
     const struct request *request = &job->request;
+    /* The list solutions.txt is that of the exercise as it is. */
+    bool takes_default = request->algorithm == NULL && !request->checks_solutions;
 
-    if (algorithm_apply(exercise, request->algorithm, error) != 0 ||
+    if (algorithm_apply(exercise, takes_default ? exercise->default_algorithm : request->algorithm, error) !=
+            0 ||
         exercise_limit_levels(exercise, request->up_to, error) != 0) {
         return ERROR_CONFIG;
     }
@@ -367,32 +371,6 @@ static void add_points(const struct job *job, struct exercise_answer *answer)
     }
 }
 
-/* A failure at a gentle level ends the search before the full ones. Scripts that are older than the gentle
- * levels read the outcomes of the full ones, so JSON gets a second search of those alone. */
-static void print_json(const struct job *job, const struct evaluation_options *options,
-                       struct exercise_answer answer)
-{
-    unsigned gentle = exercise_gentle_levels(&job->exercise);
-    struct evaluation_options rest = {options->seed,
-                                      .levels = (BIT_OF(job->exercise.level_count) - 1) & ~gentle};
-    int failure = evaluation_first_failure(&job->evaluation);
-    bool is_cut_short =
-        failure >= 0 && has_bit(gentle, failure) && !options->is_complete && options->levels == 0;
-
-    if (!is_cut_short || rest.levels == 0) {
-        exercise_answer_print_json(&answer);
-        return;
-    }
-    struct evaluation *full_levels = memory_new(sizeof *full_levels);
-    evaluation_run(full_levels, &job->exercise, &job->solution, &rest);
-    if (!harness_has_fatal_error(&full_levels->harness)) {
-        answer.full_levels = full_levels;
-    }
-    exercise_answer_print_json(&answer);
-    evaluation_close(full_levels);
-    free(full_levels);
-}
-
 static enum exercise_status try_all_runs(struct job *job)
 {
     const struct request *request = &job->request;
@@ -419,7 +397,7 @@ static enum exercise_status try_all_runs(struct job *job)
             save_failure(job, &answer);
         }
         if (request->is_json) {
-            print_json(job, &options, answer);
+            exercise_answer_print_json(&answer);
         } else {
             exercise_answer_print(&answer);
         }

@@ -47,7 +47,7 @@ int algorithm_apply(struct exercise *exercise, const char *name, struct error *e
 {
     struct buffer settings = {0};
 
-    if (name == NULL) {
+    if (name == NULL || strcmp(name, ALGORITHM_ANY) == 0) {
         return 0;
     }
     if (check_name(exercise, name, error) != 0) {
@@ -61,6 +61,11 @@ int algorithm_apply(struct exercise *exercise, const char *name, struct error *e
                            : exercise_parse_algorithm(exercise, buffer_text(&settings), shown, error);
     buffer_free(&settings);
     return code;
+}
+
+bool algorithm_is_default(const struct exercise *exercise)
+{
+    return exercise->algorithm != NULL && text_is(text_of(exercise->default_algorithm), exercise->algorithm);
 }
 
 const char *algorithm_solutions_file(const struct exercise *exercise)

@@ -123,6 +123,12 @@ static int read_check(struct settings_reader *reader, struct text rest)
     return 0;
 }
 
+static int read_algorithm(struct settings_reader *reader, struct text rest)
+{
+    reader->exercise->default_algorithm = settings_string(text_trim(rest));
+    return settings_check_key(reader, text_trim(rest), false);
+}
+
 const struct setting settings_of_exercise[] = {
     {"title", read_title, .is_for_all_levels = true},
     {"guarantee", read_guarantee, .is_for_all_levels = true},
@@ -130,5 +136,6 @@ const struct setting settings_of_exercise[] = {
     {"optional", read_optional, .is_for_all_levels = true},
     {"evidence", read_evidence, .is_for_all_levels = true},
     {"check", read_check, .is_for_all_levels = true},
+    {"algorithm", read_algorithm, .is_for_all_levels = true},
     {0},
 };

@@ -15,8 +15,12 @@ struct score {
 };
 
 /* The score is known if the evaluation wanted points, was asked for all required levels, and has no fatal
- * error. */
+ * error and no missing outputs. */
 struct score score_evaluation(const struct evaluation *evaluation);
+
+/* The first level at which the program lacks outputs that the default algorithm demands, or -1. Such a
+ * program has no score. */
+int score_find_missing_outputs(const struct evaluation *evaluation);
 
 int score_of_level(const struct score *score, const struct exercise *exercise, int level);
 

@@ -76,6 +76,15 @@ void class_record_free(struct class_record *record)
     record->json = NULL;
 }
 
+bool class_record_lacks_algorithm(const struct class_record *record, const struct grading *grading)
+{
+    if (record->json != NULL) {
+        return rubric_find_algorithm(record->points) == NULL;
+    }
+    /* Single submissions leave no file of points. */
+    return text_is(text_of(record->earlier_ladder), describe_ladder(grading));
+}
+
 bool class_record_is_outdated(const struct class_record *record, const struct grading *grading)
 {
     struct rubric rubric = grading->rubric;

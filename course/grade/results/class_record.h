@@ -29,6 +29,9 @@ void class_record_load(struct class_record *record, const struct grading *gradin
 void class_record_compare_ladders(struct class_record *record, const struct grading *grading);
 void class_record_free(struct class_record *record);
 
+/* True if OUT has results of this task for which no algorithm was demanded. Call it before one is chosen. */
+bool class_record_lacks_algorithm(const struct class_record *record, const struct grading *grading);
+
 /* True if the class has default points, which this version would count differently. */
 bool class_record_is_outdated(const struct class_record *record, const struct grading *grading);
 

@@ -152,6 +152,12 @@ void screen_print_criteria(const struct grading *grading)
         putchar('\n');
         if (grading->exercise.algorithm != NULL) {
             print_wrapped(STRING_OF(_("Demanded algorithm: %s"), grading->exercise.algorithm), 2);
+        } else if (grading->exercise.default_algorithm != NULL) {
+            print_wrapped(
+                STRING_OF(_("These terms leave outputs optional, so some wrong programs pass. To demand "
+                            "the outputs, add --algorithm %s."),
+                          grading->exercise.default_algorithm),
+                2);
         }
         print_ladder(grading);
         print_levels(grading);

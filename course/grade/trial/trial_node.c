@@ -299,6 +299,21 @@ static void run_evaluation(const struct grading *grading, const struct result *r
     }
 }
 
+/* Such a program may be correct, so it does not get 0. But without the outputs, a wrong one may pass. */
+static void refuse_missing_outputs(struct result *result, struct evaluation *evaluation, int level)
+{
+    int guarantee = evaluation_first_guarantee(evaluation, level);
+    struct story story = {0};
+
+    story_tell(&evaluation->harness, &evaluation->levels[level].counterexamples[guarantee].trace, guarantee,
+               STORY_SHORT, &story);
+    snprintf(result->reason, sizeof result->reason,
+             _("the program lacks outputs that the task demands: %.250s"), story.why);
+    text_make_printable(result->reason);
+    result->state = GRADE_REFUSED;
+    story_free(&story);
+}
+
 static void try_solution(const struct grading *grading, struct result *result,
                          const struct solution *solution)
 {
@@ -315,6 +330,8 @@ static void try_solution(const struct grading *grading, struct result *result,
         take_fatal_error(result, &evaluation.harness.fatal_error, GRADE_STOPPED);
     } else if (result->is_probe && has_bit(evaluation.levels[0].broken, NO_ERROR)) {
         result->state = GRADE_STOPPED; /* the library does not work with this version of the language */
+    } else if (is_saved && score_find_missing_outputs(&evaluation) >= 0) {
+        refuse_missing_outputs(result, &evaluation, score_find_missing_outputs(&evaluation));
     } else if (is_saved) {
         result->state = GRADE_TRIED;
     }

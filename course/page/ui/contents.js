@@ -62,7 +62,10 @@ export class Exercise {
     const canChoose = this.lastLevel === undefined && this.ownPoints === undefined;
     /** Those that the student may choose. A handout's levels and points belong to one choice. */
     this.choices = canChoose && this.ownAlgorithm === undefined ? algorithms : [];
-    this.algorithm = this.ownAlgorithm ?? this.choices.find((each) => each === load(`algorithm/${name}`));
+    /** It applies until the student chooses. */
+    this.defaultAlgorithm = readText(`${this.folder}/exercise.txt`)?.match(/^algorithm\s+([\w-]+)/m)?.[1];
+    const chosen = load(`algorithm/${name}`) ?? this.defaultAlgorithm;
+    this.algorithm = this.ownAlgorithm ?? this.choices.find((each) => each === chosen);
     this.languages = /** @type {Language[]} */ (Object.keys(LANGUAGES)).filter(
       (each) => Object.keys(this.skeleton(each)).length > 0,
     );

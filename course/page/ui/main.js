@@ -147,8 +147,11 @@ function openScene(name, text) {
     announce(say("otherExercise", name, exercise));
   } else {
     choose(exercise);
-    const { choices, ownAlgorithm } = editor.workspace.exercise;
-    demand(ownAlgorithm ?? choices.find((each) => each === algorithm));
+    const { choices, ownAlgorithm, defaultAlgorithm } = editor.workspace.exercise;
+    // A default algorithm keeps the exercise's levels, so a scene without one must not switch it off.
+    if (algorithm !== undefined || defaultAlgorithm === undefined) {
+      demand(ownAlgorithm ?? choices.find((each) => each === algorithm));
+    }
     showView("work");
     if (programs.size === 0 || fileCommands.takePrograms(programs)) {
       showTab("play");

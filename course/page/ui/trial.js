@@ -127,7 +127,7 @@ export class Trial {
   async #try(options, onNews) {
     const { exercise, savedRun } = this.workspace;
     const limit = exercise.lastLevel === undefined ? [] : ["--up-to", exercise.lastLevel];
-    const algorithm = exercise.algorithm === undefined ? [] : ["--algorithm", exercise.algorithm];
+    const algorithm = ["--algorithm", exercise.algorithm ?? "any"];
     const job = {
       entry: /** @type {const} */ ("run"),
       arguments: [exercise.name, ...this.files.keys(), ...algorithm, ...limit, ...options],

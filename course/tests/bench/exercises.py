@@ -44,11 +44,8 @@ def tree_mib(pid):
 
 
 def try_solution(folder, exercise, path, lab=None):
-    """Returns the answer as JSON, the processor time, and the most memory.
-
-    try_once leaves out the second search of --json, for which a student at a terminal does not wait."""
-    command = [lab, "try", "--json"] if lab else [program("course/tests/tools/try_once")]
-    command += [exercise, path]
+    """Returns the answer as JSON, the processor time, and the most memory."""
+    command = [lab or program("lab"), "try", "--json", "--algorithm", "any", exercise, path]
     options = {"cwd": folder, "env": os.environ | {"XDG_CACHE_HOME": folder}}
     if path.endswith(".java"):  # --again compiles, and takes no time besides
         again = [lab or program("lab"), "try", exercise, path, "--again"]

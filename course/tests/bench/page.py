@@ -112,6 +112,8 @@ def measure_pass(page, folder, exercise, name):
     began = time.monotonic()
     _, native_used, _ = try_solution(folder, exercise, path)
     native = time.monotonic() - began
+    page.set("exercise", exercise)
+    page.set("algorithm", "")  # any, as in the native run
     waited, used = time_verdict(page, exercise, {os.path.basename(name): read(path)})
     if not page.text("#verdict h2").startswith("✓"):
         raise Failure(f"{name} does not pass in the page: {page.text('#verdict')}")

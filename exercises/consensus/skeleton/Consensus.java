@@ -6,7 +6,7 @@ import ordem.Node;
  * To report a result:
  *     output(body("decide", "value", value));
  *
- * Optional steps, with which the lab finds deep mistakes.
+ * Also report the steps, in which the lab finds deep mistakes.
  * The page says when to report each:
  *     output(body("promise", "ballot", ballot, "accepted", accepted));
  *     output(body("accept", "ballot", ballot, "value", value));

@@ -5,7 +5,7 @@
  * To report a result:
  *     output("{'type':'decide','value':%s}", quoted(value));
  *
- * Optional steps, with which the lab finds deep mistakes.
+ * Also report the steps, in which the lab finds deep mistakes.
  * The page says when to report each:
  *     output("{'type':'promise','ballot':%d,'accepted':%s}",
  *         ballot, ballot_or_null);

@@ -4,7 +4,7 @@
  * To report a result:
  *     this.output({ type: "decide", value: value });
  *
- * Optional steps, with which the lab finds deep mistakes.
+ * Also report the steps, in which the lab finds deep mistakes.
  * The page says when to report each:
  *     this.output({ type: "promise", ballot: ballot,
  *         accepted: accepted });

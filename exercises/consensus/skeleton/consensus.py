@@ -5,7 +5,7 @@ The lab runs one copy of this node for each process.
 To report a result:
     self.output({"type": "decide", "value": value})
 
-Optional steps, with which the lab finds deep mistakes.
+Also report the steps, in which the lab finds deep mistakes.
 The page says when to report each:
     self.output({"type": "promise", "ballot": ballot,
         "accepted": accepted})

@@ -7,7 +7,7 @@ import ordem.Node;
  *     output(body("leader", "term", term));
  *     output(body("apply", "index", index, "value", value));
  *
- * Optional steps, with which the lab finds deep mistakes.
+ * Also report the steps, in which the lab finds deep mistakes.
  * The page says when to report each:
  *     output(body("term", "term", term));
  *     output(body("vote", "term", term, "candidate", candidate));

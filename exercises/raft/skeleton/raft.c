@@ -6,7 +6,7 @@
  *     output("{'type':'leader','term':%d}", term);
  *     output("{'type':'apply','index':%d,'value':%s}", index, quoted(value));
  *
- * Optional steps, with which the lab finds deep mistakes.
+ * Also report the steps, in which the lab finds deep mistakes.
  * The page says when to report each:
  *     output("{'type':'term','term':%d}", term);
  *     output("{'type':'vote','term':%d,'candidate':'node%d'}",

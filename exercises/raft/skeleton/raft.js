@@ -5,7 +5,7 @@
  *     this.output({ type: "leader", term: term });
  *     this.output({ type: "apply", index: index, value: value });
  *
- * Optional steps, with which the lab finds deep mistakes.
+ * Also report the steps, in which the lab finds deep mistakes.
  * The page says when to report each:
  *     this.output({ type: "term", term: term });
  *     this.output({ type: "vote", term: term,

@@ -6,7 +6,7 @@ To report a result:
     self.output({"type": "leader", "term": term})
     self.output({"type": "apply", "index": index, "value": value})
 
-Optional steps, with which the lab finds deep mistakes.
+Also report the steps, in which the lab finds deep mistakes.
 The page says when to report each:
     self.output({"type": "term", "term": term})
     self.output({"type": "vote", "term": term,

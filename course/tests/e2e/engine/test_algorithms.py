@@ -3,6 +3,7 @@
 
 Among the known solutions, solutions-NAME.txt lists the programs of an algorithm, and mistakes-NAME.txt has
 changes of them (see node_solutions.py). A head there ends with the points: "… at fifo breaks entry gets 85".
+A program that gets no grade "gets none".
 The programs in textbook/ are variants of the algorithms. Those in look-alikes/ solve the problem with similar
 messages, but without the algorithm. A language model wrote both kinds.
 
@@ -89,6 +90,12 @@ class Trials:
             self.broken |= {key for key, each in level["guarantees"].items() if each["outcome"] == "violated"}
         return result
 
+    def gets_little(self, result: dict) -> bool:
+        """A program that lacks the outputs of a default algorithm gets no points at all."""
+        if "points" not in result:
+            return result["failure"]["guarantee"] == "reported"
+        return result["points"]["earned"] <= OTHER_ALGORITHM_POINTS_MAX
+
     def expect_pass(self, path: str, *options: str) -> None:
         result = self.run(path, *options)
         assert result["outcome"] == "holds", (self.algorithm, path, options, result.get("failure"))
@@ -120,7 +127,7 @@ class Trials:
             if path.endswith(UNLISTED) and self.algorithm == "ricart-agrawala":
                 continue
             result = self.run(path)
-            assert result["points"]["earned"] <= OTHER_ALGORITHM_POINTS_MAX, (self.algorithm, path)
+            assert self.gets_little(result), (self.algorithm, path)
             assert result["failure"]["guarantee"] != "no-error", (self.algorithm, path, result["failure"])
 
     def check_wrong_solutions(self) -> None:
@@ -128,13 +135,17 @@ class Trials:
             for claim, (path,) in listed(self.exercise, kind, self.list_name):
                 result = self.run(path)
                 assert claim == f"{kind} at {result['failure']['level']}", (path, result["failure"])
-                assert result["points"]["earned"] <= OTHER_ALGORITHM_POINTS_MAX, path
+                assert self.gets_little(result), path
         for mistake in edited_solutions(self.exercise, f"mistakes-{self.algorithm}.txt"):
             level, guarantee, points = mistake.claim.split()[2::2]
             result = self.run(mistake.write(self.folder))
             outcome = result["levels"][level]["guarantees"][guarantee]["outcome"]
-            found = result.get("failure", {}).get("level"), outcome, result["points"]["earned"]
-            assert found == (level, "violated", int(points)), (self.algorithm, mistake.name, found)
+            found = result.get("failure", {}).get("level"), outcome, result.get("points", {}).get("earned")
+            assert found == (level, "violated", None if points == "none" else int(points)), (
+                self.algorithm,
+                mistake.name,
+                found,
+            )
 
 
 def check_algorithms(exercise: str) -> None:

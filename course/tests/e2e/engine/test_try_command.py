@@ -490,15 +490,14 @@ def test_a_saved_scene_can_be_moved_together_with_its_exercise():
 # ---- the engine alone ----
 
 
-def test_json_has_the_outcomes_of_the_full_levels_after_a_gentle_one_fails():
-    """Scripts for version 1.3.0 know only the full levels, and more keys of the points."""
+def test_json_has_the_outcomes_of_the_full_levels_only_with_all():
     with new_desk() as desk:
         desk.write("idle.py", "from ordem import Node\nclass Idle(Node): pass\n")
-        result = json.loads(desk.lab("mutual-exclusion", "idle.py", "--json")[1])
-    assert result["levels"][result["failure"]["level"]]["gentle"], result
-    fifo = result["levels"]["fifo"]
-    assert fifo["outcome"] == fifo["guarantees"]["entry"]["outcome"] == "violated", fifo
-    assert result["points"] == dict(earned=0, most=100, clean_percent=0, baseline=None, repeated_percent=None)
+        for options, outcome in ([], "unknown"), (["--all"], "violated"):
+            result = json.loads(desk.lab("mutual-exclusion", "idle.py", "--json", *options)[1])
+            assert result["levels"][result["failure"]["level"]]["gentle"], result
+            assert result["levels"]["fifo"]["outcome"] == outcome, result
+            assert result["points"] == dict(earned=0, most=100), result
 
 
 def test_the_ending_of_a_file_may_have_capitals():

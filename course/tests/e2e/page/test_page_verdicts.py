@@ -74,12 +74,7 @@ def try_natively(exercise, files, language, options):
 
 
 def marks_of_levels(answer):
-    """If the first failure is at a gentle level, only --json searches the full levels that follow it."""
-    marks, has_stopped = [], False
-    for key, level in answer["levels"].items():
-        marks.append(f"{SIGNS['unknown' if has_stopped and not level['gentle'] else level['outcome']]} {key}")
-        has_stopped = has_stopped or (level["gentle"] and key == answer.get("failure", {}).get("level"))
-    return marks
+    return [f"{SIGNS[level['outcome']]} {key}" for key, level in answer["levels"].items()]
 
 
 def check_verdict(answer):
@@ -153,6 +148,19 @@ def long_a_mistake_of_each_exercise_in_python():
 def long_a_mistake_of_each_exercise_in_javascript_and_in_portuguese():
     for exercise in EXERCISES:
         assert "failure" in compare(exercise, first_mistake(exercise, ".js") or to_all(exercise), "pt-BR")
+
+
+def long_consensus_demands_its_outputs_until_the_student_allows_any_algorithm():
+    files = {"cheat.py": read("course/tests/exercises/consensus/cheats/leader_by_time_out.py")}
+    assert compare("consensus", files)["failure"]["guarantee"] == "reported"
+    assert page().text("#points") == "" and "No points yet" in page().text("#result")
+
+    page().set("algorithm", "")
+    try:
+        page().try_files("consensus", files)
+        check_verdict(try_natively("consensus", files, "en", ["--algorithm", "any"]))
+    finally:
+        page().set("algorithm", "paxos")
 
 
 def long_a_chosen_algorithm_is_demanded_and_has_its_own_result():

@@ -65,7 +65,9 @@ def names_of_exercises(folder):
     names = collections.defaultdict(set)
     for skeleton, settings, task in tasks():
         level = re.search(r"^(?:level|keep) +(\S+)", settings.read_text(), re.M)[1]  # one level is enough
-        answer = json.loads(lab(folder, "try", *task, skeleton, "--level", level, "--json"))
+        answer = json.loads(
+            lab(folder, "try", "--algorithm", "any", *task, skeleton, "--level", level, "--json")
+        )
         assert "levels" in answer, (task, answer)
         names["keys of lab try"] |= set(paths_in(answer))
         for key, found in answer["levels"].items():

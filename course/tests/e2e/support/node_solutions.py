@@ -51,9 +51,9 @@ def lab_in(folder, *arguments, **environment):
 
 
 def try_once(folder, *arguments, **environment):
-    """The JSON of `lab try ARGUMENTS`, which must reach a verdict. See course/tests/tools/try_once.c."""
+    """The JSON of `lab try ARGUMENTS`, which must reach a verdict. It demands no algorithm by default."""
     done = subprocess.run(
-        [program("course/tests/tools/try_once"), *map(str, arguments)],
+        [program("lab"), "try", "--json", "--algorithm", "any", *map(str, arguments)],
         cwd=folder,
         capture_output=True,
         encoding="utf-8",
@@ -61,7 +61,7 @@ def try_once(folder, *arguments, **environment):
         env=os.environ | environment,
     )
     assert done.returncode in (0, 1) and not done.stderr, (arguments, done.stdout + done.stderr)
-    return json.loads(done.stdout.rstrip("\n").rpartition("\n")[2])
+    return json.loads(done.stdout)
 
 
 def folder_of(exercise):
