@@ -75,7 +75,7 @@ class ShortProject:
         return [line for line in PREFIXED.findall(self.up.output()) if len(line) > 80]
 
     def post(self, client, text):
-        """Attaches to a client of the chat, posts the text, and detaches. True if the client has delivered it."""
+        """Attaches to a client, posts the text, and detaches. True if the client has delivered it."""
         with self.open(f"{COMPOSE} attach {client}") as terminal:
 
             def echoes():
