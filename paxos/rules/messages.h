@@ -16,7 +16,7 @@
  *   STRANGER      acceptor → proposer            as LIST_REPLY; refuses a request that names another list
  *
  * A proposer's messages name their member list, and messages to learners carry its size. Any acceptor handles
- * a message without a name (from curl, or from a version without lists).
+ * a message without a name (from curl, or in a cluster whose disks have no list yet).
  */
 #ifndef ORDEM_PAXOS_MESSAGES_H
 #define ORDEM_PAXOS_MESSAGES_H
@@ -118,8 +118,8 @@ struct paxos_message {
     uint64_t number;
     uint64_t membership;       /* the name of the member list, or 0 */
     struct membership members; /* LIST_REQUEST, LIST_REPLY, STRANGER: the list itself; it may be empty */
-    uint32_t identity;      /* LIST_REPLY, STRANGER: the sender's identity; 0 from a version without lists */
-    enum standing standing; /* LIST_REPLY, STRANGER: the state of the sender's list */
+    uint32_t identity;         /* LIST_REPLY, STRANGER: the sender's identity */
+    enum standing standing;    /* LIST_REPLY, STRANGER: the state of the sender's list */
     struct proposal *proposals;
     size_t count, capacity;
 };

@@ -6,29 +6,27 @@
  * form another list from some of them.
  *
  * Guarantees: the majorities of all proposers intersect, whatever addresses they were given, and a lost disk
- * is no longer counted. Does not guarantee: that a new cluster starts while one acceptor is down. Acceptors
- * of a version without lists are counted unchecked, and so are old disks while a minority of them is down.
+ * is no longer counted. Does not guarantee: that a new cluster starts while one acceptor is down. Disks from
+ * before member lists are counted unchecked while a minority of them is down.
  *
  * See "Why acceptors have a member list" in paxos/how-it-works.md.
  *
- * To break it: let judge return VERDICT_UNCHECKED, whatever the answers. */
+ * To break it: let judge return VERDICT_AGREED at once. The list is then empty, and any acceptor counts. */
 #include "common/invariant.h"
 #include "paxos/rules/proposer_parts.h"
 
 /* ---- evaluating the answers ---- */
 
 enum verdict {
-    VERDICT_AGREED,    /* these members decide */
-    VERDICT_PROPOSE,   /* the acceptors must store the member list first */
-    VERDICT_UNCHECKED, /* any acceptor counts, because one runs a version without lists */
-    VERDICT_NO,        /* phase 1 cannot start; `obstacle` gives the reason */
+    VERDICT_AGREED,  /* these members decide */
+    VERDICT_PROPOSE, /* the acceptors must store the member list first */
+    VERDICT_NO,      /* phase 1 cannot start; `obstacle` gives the reason */
 };
 
 /* Counts the acceptors that have answered. */
 struct answer_counts {
     unsigned all;
-    unsigned without_lists;   /* acceptors that run a version without member lists */
-    unsigned old;             /* acceptors whose disks come from such a version */
+    unsigned old;             /* acceptors whose disks are from before member lists */
     unsigned with_history;    /* acceptors that have accepted a value */
     unsigned with_checkpoint; /* acceptors that have received a learner's checkpoint */
 };
@@ -41,7 +39,6 @@ static struct answer_counts count_answers(const struct proposer *proposer)
         const struct paxos_message *answer = proposer->answers[i];
         if (answer != NULL) {
             counts.all++;
-            counts.without_lists += answer->identity == 0;
             counts.old += answer->standing == STANDING_OLD;
             counts.with_history += answer->instance > 0;
             counts.with_checkpoint += answer->number > 0;
@@ -132,9 +129,6 @@ static enum verdict judge(struct proposer *proposer, struct membership *members)
     if (begun != NULL) {
         *members = *begun;
         return VERDICT_AGREED;
-    }
-    if (answers.without_lists > 0 && answers.all >= members_majority(count)) {
-        return VERDICT_UNCHECKED;
     }
     if (proposer_find_other(proposer) != NULL) {
         proposer->obstacle = OBSTACLE_OTHERS;
@@ -228,7 +222,7 @@ void list_check_answered(struct proposer *proposer, struct paxos_message *messag
     enum verdict verdict = judge(proposer, &members);
     if (verdict == VERDICT_PROPOSE && !proposer->proposed_list) {
         list_check_ask(proposer, &members, out);
-    } else if ((verdict == VERDICT_AGREED || verdict == VERDICT_UNCHECKED) && proposer->checks_list) {
+    } else if (verdict == VERDICT_AGREED && proposer->checks_list) {
         begin(proposer, &members, draw, out);
     }
 }

@@ -1,6 +1,8 @@
 #include "lab/sim/paxos/paxos_bugs.h"
 
 #include "lab/sim/paxos/paxos_answers.h"
+#include "lab/sim/paxos/paxos_members.h"
+#include "paxos/rules/proposer_parts.h"
 
 static struct paxos_message *copy_message(const struct paxos_message *message, bool with_proposals)
 {
@@ -33,9 +35,6 @@ struct paxos_message *distort_message(const struct paxos_packet *packet)
 
     if (variant == PAXOS_IGNORES_ACCEPTED && type == PAXOS_PROMISE) {
         return copy_message(packet->message, false);
-    }
-    if (type == PAXOS_LIST_REPLY && ignores_member_list(member)) {
-        return paxos_message_create(type, packet->message->from, (struct ballot){0}, 0);
     }
     /* For a Prepare without a member list, an acceptor promises the same ballot again. */
     if (variant == PAXOS_REUSES_ROUND && type == PAXOS_PREPARE && member->acceptor.members.count > 0 &&
@@ -83,6 +82,13 @@ bool distort_receive(struct paxos_member *member, const struct paxos_message *me
     struct proposer *proposer = &member->proposer;
     enum paxos_variant variant = world.options.variant;
 
+    if (message->type == PAXOS_LIST_REPLY && proposer->checks_list && ignores_member_list(member)) {
+        proposer->members = (struct membership){0};
+        proposer->checks_list = false;
+        proposer_prepare(proposer, world.step, &world.actions);
+        member_perform(member);
+        return true;
+    }
     if (proposer->phase != PROPOSER_LEADS) {
         return false;
     }

@@ -9,7 +9,6 @@
 struct group {
     struct acceptor acceptors[PAXOS_MEMBERS_MAX + 1];
     bool away[PAXOS_MEMBERS_MAX + 1];
-    bool has_no_lists[PAXOS_MEMBERS_MAX + 1]; /* the acceptor runs a version without member lists */
     struct proposer proposer;
     unsigned prepares; /* the Prepare messages that the proposer has sent */
     uint64_t clock_ms;
@@ -60,12 +59,7 @@ static void deliver_to_acceptor(struct group *group, uint32_t number, struct pax
     if (group->away[number]) {
         return;
     }
-    if (group->has_no_lists[number] && message->type == PAXOS_LIST_REQUEST) {
-        paxos_send(&out, TO_PROPOSERS, 1,
-                   paxos_message_create(PAXOS_LIST_REPLY, number, (struct ballot){0}, 0));
-    } else {
-        acceptor_receive(&group->acceptors[number], message, &out);
-    }
+    acceptor_receive(&group->acceptors[number], message, &out);
     for (size_t i = 0; i < out.count; i++) {
         if (out.items[i].type == PAXOS_SEND && out.items[i].to == TO_PROPOSERS) {
             deliver_to_proposer(group, out.items[i].message);
@@ -242,19 +236,6 @@ static void old_acceptors_get_a_list_when_all_have_answered(void **state)
     free_group(&group);
 }
 
-static void acceptors_of_a_version_without_lists_count_without_one(void **state)
-{
-    (void)state;
-    struct group group;
-
-    start_group(&group, 3, 3);
-    group.has_no_lists[2] = true;
-    group.away[3] = true;
-    expect_leader(&group);
-    assert_int_equal(group.proposer.members.count, 0);
-    free_group(&group);
-}
-
 static void a_cluster_with_data_refuses_empty_disks(void **state)
 {
     (void)state;
@@ -307,6 +288,5 @@ UNIT_MAIN(cmocka_unit_test(a_new_cluster_starts_when_all_acceptors_have_answered
           cmocka_unit_test(a_proposer_must_name_exactly_the_members),
           cmocka_unit_test(an_acceptor_with_a_new_disk_does_not_count),
           cmocka_unit_test(old_acceptors_get_a_list_when_all_have_answered),
-          cmocka_unit_test(acceptors_of_a_version_without_lists_count_without_one),
           cmocka_unit_test(a_cluster_with_data_refuses_empty_disks),
           cmocka_unit_test(empty_disks_are_refused_if_decisions_are_known))

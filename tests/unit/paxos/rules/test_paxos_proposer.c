@@ -14,12 +14,17 @@ static void receive(struct proposer *proposer, enum paxos_type type, uint32_t fr
     if (proposal != NULL) {
         paxos_message_add(message, proposal->instance, proposal->ballot, proposal->value);
     }
+    if (type == PAXOS_LIST_REPLY) {
+        message->identity = from;
+        message->standing = STANDING_BEGUN;
+        message->members = membership_of(1, (const uint32_t[]){1, 2, 3}, three.acceptors);
+    }
     paxos_actions_clear(out);
     proposer_receive(proposer, message, 0, out);
     paxos_message_release(message);
 }
 
-/* A majority answers LIST_REQUEST without a member list. */
+/* A majority answers LIST_REQUEST with the member list. */
 static void answer_list_request(struct proposer *proposer, struct paxos_actions *out)
 {
     assert_int_equal(first_sent(out, PAXOS_LIST_REQUEST)->from, three.id);
