@@ -201,28 +201,32 @@ static void describe_kill(const struct failover *failover, const struct part_pla
                       words_number(seconds, (double)(failover->to_us - failover->from_us) / 1e6, 1));
 }
 
-/* Returns how long the clients got no answer without their coordinator, or -1. If the group has served them
+/* Returns how long the clients got no answer without their coordinator. If the group has served them
  * before the restart, the pause that the restart may cause does not count. */
-static int64_t find_silence_us(const struct failover *failover, const struct judgement *judgement)
+static struct silence find_silence(const struct failover *failover, const struct judgement *judgement)
 {
     if (!failover->coordinator || failover->restart == HISTORY_NONE) {
-        return -1;
+        return (struct silence){-1, HISTORY_NONE};
     }
     if (failover->served) {
-        return history_find_silence(failover->history, failover->from_us, failover->to_us).longest_us;
+        return history_find_silence(failover->history, failover->from_us, failover->to_us);
     }
-    return judgement->clients.silence.longest_us;
+    return judgement->clients.silence;
 }
 
-static void describe_service(const struct failover *failover, int64_t silence_us, struct buffer *explanation)
+static void describe_service(const struct failover *failover, struct silence silence,
+                             struct buffer *explanation)
 {
     buffer_add_format(explanation,
                       failover->coordinator ? _("Meanwhile the group answered %u of %u commands. ")
                                             : _("Meanwhile the other nodes answered %u of %u commands. "),
                       (unsigned)failover->answered, (unsigned)failover->sent);
-    if (silence_us >= 0) {
-        buffer_add_format(explanation, _("The longest time without an answer was %.0f ms. "),
-                          (double)silence_us / 1000);
+    if (silence.longest_us >= 0) {
+        bool outlasts_clients = !failover->served && silence.after == HISTORY_NONE;
+        buffer_add_format(explanation,
+                          outlasts_clients ? _("No answer came for %.0f ms, and then the clients stopped. ")
+                                           : _("The longest time without an answer was %.0f ms. "),
+                          (double)silence.longest_us / 1000);
     }
 }
 
@@ -379,7 +383,7 @@ const char *failover_judge(const struct run_options *run, const struct history *
             verdict->outcome = OUTCOME_HOLDS;
         }
         describe_kill(&failover, part_plan_find(run->part), &verdict->explanation);
-        describe_service(&failover, find_silence_us(&failover, judgement), &verdict->explanation);
+        describe_service(&failover, find_silence(&failover, judgement), &verdict->explanation);
         describe_losses(&failover, &verdict->explanation);
         cite_failover(&failover, verdict);
     }

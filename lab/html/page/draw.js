@@ -58,12 +58,16 @@ function chooseBend(x1, y1, x2, y2, marks) {
   return BENDS[clearances.indexOf(Math.max(...clearances))];
 }
 
-function labelOf(command) {
+function wholeLabelOf(command) {
   const key = command.key ?? "";
   const value = (command.value ?? "").replace(/^"(.*)"$/, "$1");
   const isPost = command.type === "publish" || command.type === "message";
   const write = isPost ? `[${key}] ${value}` : `${key}=${value}`;
-  const text = value === "" ? `${command.type} ${key}` : write;
+  return value === "" ? `${command.type} ${key}` : write;
+}
+
+function labelOf(command) {
+  const text = wholeLabelOf(command);
   return text.length > LABEL_LENGTH_MAX ? `${text.slice(0, LABEL_LENGTH_MAX - 1)}…` : text;
 }
 
@@ -448,6 +452,12 @@ class Drawing extends Sheet {
     });
   }
 
+  /* The lab has no line, so its kill or restart belongs on the line of its target. */
+  yOfTarget(rank) {
+    const target = this.run.marks.find(({ event }) => event === rank)?.target;
+    return this.yOf(this.run.processes.findIndex(({ name }) => name === target));
+  }
+
   /* Rings and numbers the events of the counterexample. */
   drawEvidence() {
     const badges = [];
@@ -455,7 +465,8 @@ class Drawing extends Sheet {
       const event = this.run.find(rank);
       if (event === null) return;
       const { block, i } = event;
-      const y = this.yOf(block.process[i]);
+      const ownY = this.yOf(block.process[i]);
+      const y = ownY ?? this.yOfTarget(rank);
       if (y === null) return;
       const x = this.xOf(block.t[i]);
       if (!this.isFollowed(block, i)) this.drawMark(block, i, true);
@@ -463,7 +474,8 @@ class Drawing extends Sheet {
       this.paper.beginPath();
       this.paper.arc(x, y, 10, 0, FULL_CIRCLE);
       this.paper.stroke();
-      badges.push({ number: index + 1, x, y });
+      /* Above a kill is the word "killed", so its number goes below the line. */
+      badges.push({ number: index + 1, x, y: ownY === null ? y + 19 : y - 19 });
       this.signs.add("evidence");
       this.drawn.highlighted++;
       this.drawn.rings.push([x, y]);
@@ -472,10 +484,10 @@ class Drawing extends Sheet {
     for (const { number, x, y } of badges) {
       this.paper.fillStyle = this.palette.bad;
       this.paper.beginPath();
-      this.paper.arc(x, y - 19, 8, 0, FULL_CIRCLE);
+      this.paper.arc(x, y, 8, 0, FULL_CIRCLE);
       this.paper.fill();
-      this.caption(String(number), x, y - 18.5, this.palette.surface);
-      this.labels.push({ left: x - 4, right: x + 4, y: y - 19 });
+      this.caption(String(number), x, y + 0.5, this.palette.surface);
+      this.labels.push({ left: x - 4, right: x + 4, y });
     }
   }
 

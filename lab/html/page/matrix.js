@@ -7,10 +7,37 @@ function figureOf(cell) {
   return "";
 }
 
-/* A drill has no verdict of the judge, so the page shows its whole run. */
+/* Turns a line that the matrix quotes into evidence of a verdict. Returns null if the run lacks that line. */
+async function findEvidence(run, { file, line, text }) {
+  for (let number = 0; number < run.blocks.length; number++) {
+    const block = await run.load(number);
+    const i = block.line.findIndex((each, at) => each === line && run.files[block.file[at]] === file);
+    if (i < 0) continue;
+    const place = { file: block.file[i], line };
+    return { event: block.first + i, t: block.t[i], process: block.process[i], text, ...place };
+  }
+  return null;
+}
+
+/* Only the matrix judges whether a part survives a kill. This adds each such ✗ to the verdicts of its run. */
+async function addFailoverVerdicts(runs, matrix) {
+  for (const row of matrix.rows) {
+    for (const [name, title] of Object.entries(matrix.columns)) {
+      const { outcome, counterexample } = row.cells[name];
+      const run = runs.find((each) => each.name === counterexample?.run);
+      if (run === undefined || run.verdicts.some((each) => each.name === name)) continue;
+      const found = await Promise.all(counterexample.evidence.map((line) => findEvidence(run, line)));
+      const { story } = counterexample;
+      const evidence = found.filter(Boolean);
+      run.verdicts.push({ name, title, outcome, finding: story, story, evidence, isFailover: true });
+    }
+  }
+}
+
+/* A rule that has crashed leaves no evidence, so the page shows its whole run. */
 function showViolation(page, run, name) {
   const verdict = run.verdicts.find((each) => each.name === name);
-  if (verdict?.evidence.length > 0) {
+  if (hasCounterexample(verdict)) {
     page.showVerdict(run, verdict);
   } else {
     page.showRun(run);

@@ -137,7 +137,8 @@ class Page {
     });
     const onchange = (event) => {
       const choice = this.counterexamples[event.target.value];
-      if (choice !== undefined) this.view.focusVerdict(choice.run, choice.verdict);
+      if (choice === undefined) this.view.unfocus();
+      else this.view.focusVerdict(choice.run, choice.verdict);
     };
     const none = make("option", { value: "" }, "–");
     const select = make("select", { id: "counterexample", onchange }, none, ...options);
@@ -276,6 +277,7 @@ async function start() {
   words = await inflateJson("words");
   try {
     const page = new Page(await loadRuns(), await inflateJson("matrix"));
+    if (page.matrix !== null) await addFailoverVerdicts(page.runs, page.matrix);
     page.build();
     await page.showFirstView();
     page.view.drawNow();

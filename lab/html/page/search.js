@@ -1,8 +1,10 @@
-/* The search field: it finds the events of all commands whose UUID, key, value or sender contains a text. */
+/* The search field: it finds the events of all commands whose UUID, key, value or sender contains a text.
+ * A write is also found as the two diagrams label it: x=3, or x = 3. */
 
 /* `query` is in lower case. */
 function matchesQuery(command, query) {
-  const texts = [command.uuid, command.key, command.value, command.sender];
+  const labels = [wholeLabelOf(command), writeOf(command)];
+  const texts = [command.uuid, command.key, command.value, command.sender, ...labels];
   return texts.some((text) => text !== null && text.toLowerCase().includes(query));
 }
 
@@ -65,6 +67,8 @@ class Search {
     const count = this.found.length;
     if (count === 0) {
       this.status.textContent = word("found_none");
+    } else if (this.at < 0) {
+      this.status.textContent = word("found_count", formatNumber(count));
     } else {
       this.status.textContent = word("found", formatNumber(this.at + 1), formatNumber(count));
     }
@@ -73,7 +77,8 @@ class Search {
   /* Shows the next (1) or the previous (-1) event. */
   async step(direction) {
     if (this.found.length === 0) return;
-    this.at = (this.at + direction + this.found.length) % this.found.length;
+    const from = this.at < 0 && direction < 0 ? 0 : this.at; /* the last event precedes the first */
+    this.at = (from + direction + this.found.length) % this.found.length;
     this.showStatus();
     const { run, rank } = this.found[this.at];
     await this.page.showEvent(run, rank);

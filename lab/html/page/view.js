@@ -323,8 +323,10 @@ class View {
     this.proof = { run, verdict, followed: followed.slice(0, WRITE_COLOURS.length), gaps };
     assignColours(this.proof.followed, []);
 
-    /* The range ignores lines without a command, such as a stop long after the violation. */
-    const times = timesOfCommands.length > 0 ? timesOfCommands : verdict.evidence.map(({ t }) => t);
+    /* The range ignores lines without a command, such as a stop long after the violation. But the kill and
+     * the restart are the subject of a failover test. */
+    const showsAll = verdict.isFailover || timesOfCommands.length === 0;
+    const times = showsAll ? verdict.evidence.map(({ t }) => t) : timesOfCommands;
     const { low, high } = await this.widen(Math.min(...times) - run.origin, Math.max(...times) - run.origin);
     const padding = Math.max(2000, (high - low) * 0.12);
     await this.show(low - padding, high + padding);

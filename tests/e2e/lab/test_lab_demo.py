@@ -175,6 +175,29 @@ def long_the_matrix_leads_to_its_counterexamples():
     browser.picture("matrix-dark")
 
 
+# Tier: submission
+def long_a_cross_for_survival_leads_to_the_kill_and_its_cost():
+    cells = [row["cells"][name] for row in demonstrate().values() for name in SURVIVAL]
+    browser = shared_browser()
+    browser.open(f"{folder()}/demo/report.html", width=1280, height=800)
+    click = (
+        "[...document.querySelectorAll('.matrix button.cell')].find((b) => b.title === arguments[0]).click()"
+    )
+    read_story = "return document.querySelector('.story').textContent"
+
+    crosses = [cell for cell in cells if cell["outcome"] == "violated"]
+    assert crosses
+    for number, cell in enumerate(crosses):
+        story, run = cell["counterexample"]["story"], os.path.basename(cell["counterexample"]["run"])
+        assert re.search("was killed.*(\\d ms|The result: |lacks an acknowledged)", story), story
+        browser.run(click, story)
+        wait_until(lambda: story in browser.run(read_story), lambda: browser.run(read_story))
+        wait_until(lambda: browser.run("return window.ordem.runs[0].drawn.highlighted") > 0, "a ring")
+        assert browser.run("return window.ordem.runs[0].name") == run
+        browser.picture(f"survival-{number}", whole=False)
+    assert browser.errors() == []
+
+
 def install_small_lab(path):
     """Installs a lab with only parte1 and a mock parte3, which exits once the file "go" exists."""
     for name in ("lab", "parte1"):

@@ -443,6 +443,33 @@ def long_the_search_finds_commands_by_id_and_by_value():
     wait_until(lambda: browser.run("return window.ordem.found") == 0, "nothing found")
 
 
+def long_the_search_finds_a_write_by_its_label_and_counts_the_hits():
+    path = diverging_run()
+    lines = [e for e in lines_of(path) if "message_uuid" in e]
+    wanted = next(e for e in lines if e["event"] == "deliver" and e["command_type"] == "SET")
+    label = f"{wanted['key']}={wanted['value']}"
+    matching = {e["message_uuid"] for e in lines if label in f"{e.get('key')}={e.get('value')}"}
+    count = sum(e["message_uuid"] in matching for e in lines)
+
+    for query, step, status in (label, "#next", 1), (label.replace("=", " = "), "#previous", count):
+        browser = open_report(os.path.join(path, "report.html"))
+        browser.type("#search", query)
+        read_status = "return document.querySelector('.found').textContent"
+        wait_until(lambda: browser.run(read_status) == f"found: {count}", lambda: browser.run(read_status))
+        browser.picture("search", whole=False)
+        browser.click(step)
+        assert browser.run(read_status) == f"{status} of {count}"
+
+
+def long_the_dash_in_the_list_of_counterexamples_shows_none():
+    browser = open_report(os.path.join(diverging_run(), "report.html"))
+    assert drawn(browser)["highlighted"] > 0
+    browser.click("#counterexample option")
+    wait_until(lambda: drawn(browser)["highlighted"] == 0, "no event has a ring")
+    assert browser.run("return document.querySelector('.story').hidden")
+    browser.picture("no-counterexample", whole=False)
+
+
 def long_the_diagram_zooms_and_pans():
     browser = open_report(os.path.join(diverging_run(), "report.html"))
     show_all(browser)
