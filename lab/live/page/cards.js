@@ -60,7 +60,7 @@ function drawRequest(state, card) {
 
 /* ---- a replica that is behind ---- */
 
-const isReplica = (card) => hasRole(card, "node leader follower learner");
+const isReplica = (card) => hasRole(card, "node leader follower learner server");
 
 /* What keeps a write from a replica, and the teacher's way on: {reason, label, action}. Returns null if the
  * replica lacks no write, or if a message that the teacher can release may bring it. */
@@ -92,9 +92,10 @@ function sizeOfValue(width, count) {
   return width > 7 ? "medium" : "";
 }
 
-/* True if two running replicas have different stores. */
+/* True if two running replicas have different values, or in the chat different posts. */
 function storesDiffer(state) {
-  const storeOf = (card) => JSON.stringify(card.values.map((item) => item.text).sort());
+  const itemsOf = (card) => (card.role === "server" ? card.delivered : card.values);
+  const storeOf = (card) => JSON.stringify(itemsOf(card).map((item) => item.text).sort());
   return new Set(state.cards.filter((card) => isUp(card) && isReplica(card)).map(storeOf)).size > 1;
 }
 

@@ -73,7 +73,7 @@ function timeoutsAt(state, card) {
 }
 
 function questionsAt(state, card) {
-  if (!isReplica(card)) return [];
+  if (!hasRole(card, "node leader follower learner")) return [];
   const key = currentKey(state);
   return [{ label: `${say("ask")}: ${key}, ${card.name}`, action: `ask ${key} at ${card.name}` }];
 }

@@ -129,14 +129,16 @@ function verdictOf(state) {
     return { tone: "bad", headline: say("violated", verdict.violated.join(", ")), sentence };
   }
   if (primaries.length > 1) {
-    return { tone: "doubt", headline: say("twoPrimaries", namesOf(primaries)), sentence: say("twoHistories") };
+    const names = namesOf(primaries);
+    return { tone: "doubt", headline: say("twoPrimaries", names), sentence: say("twoHistories") };
   }
   if (behind.length > 0) {
     const sentence = `${obstacleOf(state, behind[0]).reason} ${toCome}`;
     return { tone: "doubt", headline: say("behind", namesOf(behind)), sentence };
   }
   if (!state.exercise && storesDiffer(state) && messagesOf(state).length === 0) {
-    return { tone: "open", headline: say("differ"), sentence: toCome };
+    const partition = state.cards.some((card) => card.cut) ? say("isPartitioned") : "";
+    return { tone: "open", headline: say("differ"), sentence: `${partition} ${toCome}` };
   }
   if (verdict?.blocked.length > 0) {
     return { tone: "doubt", headline: say("blocked", verdict.blocked.join(", ")), sentence: say("stalled") };

@@ -95,7 +95,7 @@ const WORDS = {
   ],
   voted: ["Answers: {0}", "Respostas: {0}"],
   closed: ["Voting is closed", "Votação encerrada"],
-  mayChange: ["No answer yet: {0} can still change", "Ainda sem resposta: {0} pode mudar"],
+  mayChange: ["Voting is closed; {0} can still change", "Votação encerrada; {0} pode mudar"],
   wereRight: ["Right: {0} of {1}", "Acertos: {0} de {1}"],
   yours: ["your answer", "sua resposta"],
   sending: ["sending…", "enviando…"],

@@ -8,8 +8,9 @@ import sys
 import tempfile
 
 from browser import visit
-from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, bundled_scenes, see, text_of, with_scene
+from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, bundled_scenes, see, text_of, texts, with_scene
 from ordem import ROOT, lab, wait_until
+from rabbitmq import shared_broker
 from tap import main
 
 # ---- during a lesson ----
@@ -148,6 +149,142 @@ def long_two_primaries_are_not_shown_as_good():
         live.until(lambda state: state["step"] == 1)
         live.do("cut server1")
         see(browser, "#verdict.doubt", "Two primaries")
+
+
+def long_the_verdict_names_the_user_of_the_chat():
+    with Live("5b-a-confirmed-post-is-lost") as live:
+        browser = visit(live.address)
+        while live.until()["step"] < 4:
+            live.do("next")
+        see(browser, "#verdict", "ana got OK")
+        browser.picture("live-chat")
+
+
+def long_a_late_vote_is_not_reported_over_the_next_question():
+    with Live(FIRST) as live:
+        live.do("ask x at node3")
+        browser = visit(live.class_address, 390, 844)
+        see(browser, "#asked", "x be at node3")
+        browser.run(
+            """const send = fetch;
+               const gate = new Promise((open) => (window.openGate = open));
+               window.fetch = async (path, options) => {
+                 if (path.startsWith('vote')) await gate;
+                 return send(path, options);
+               }"""
+        )
+        browser.click(".answer")
+        live.do("next")
+        browser.run("openGate()")
+        see(browser, "#notice", "closed before your vote arrived")
+        browser.picture("live-late-vote")
+
+        live.do("ask x at node2")
+        see(browser, "#asked", "x be at node2")
+        assert text_of(browser, "#notice") == ""
+        browser.picture("live-next-question")
+
+
+# ---- a class leaves the script ----
+
+
+def long_the_messages_that_die_with_a_node_are_lost():
+    with Live(FIRST) as live:
+        browser = visit(live.address)
+        live.do("kill node3", "let all")
+        see(browser, "#verdict", "Down, and not compared: node3.")
+        live.do("start node3", "flow")
+        see(browser, "#verdict.bad", "Violated: convergence")
+        see(browser, "#verdict", "node3 was killed")
+        assert text_of(browser, ".value b") == "x = 2|x = 2|x = –"
+        browser.picture("live-restart")
+
+
+def long_no_answer_is_marked_while_a_write_can_arrive():
+    for name, actions, reason, last_writes in (
+        ("sequencer", ["kill sequencer"], "sequencer is down.", ["x = 10", "x = 20"]),
+        ("partition", ["flow", "cut node3", "node1 SET x 30"], "The network is partitioned.", ["x = 30"]),
+    ):
+        with Live("3-a-sequencer", AMQP_URL=shared_broker().url) as live:
+            browser = visit(live.address)
+            live.do(*actions, "ask x at node3")
+            see(browser, "#asked", "x be at node3")
+            browser.keys(" ")
+            see(browser, "#voted", "x can still change")
+            see(browser, "[data-name=node3] .obstacle", reason)
+            assert text_of(browser, ".right") == ""
+            browser.picture(f"live-question-{name}")
+
+            live.do("flow")
+            live.until(lambda state: state["settled"])
+            see(browser, "[data-name=node3] .obstacle", reason)
+            browser.click("[data-name=node3] .obstacle button")
+            state = live.until(lambda state: "right" in state["question"])
+            (final,) = texts(state, "values")[2]
+            assert final in last_writes
+            see(browser, ".right", f"✓ {final}")
+
+
+def long_a_backup_without_a_post_is_not_shown_as_good():
+    with Live("parte5") as live:
+        browser = visit(live.address)
+        state = live.do("flow", "ana login", "ana create sala")
+        primary, backup = (
+            next(c["name"] for c in state["cards"] if c["leads"] == leads) for leads in (True, False)
+        )
+        live.do(f"cut {backup}", f"at {primary} ana pub sala oi")
+        see(browser, f"[data-name={primary}]", "1 post")
+        assert text_of(browser, "#verdict.good") == ""
+        browser.picture("live-backup")
+        live.do("heal")
+        see(browser, "#verdict.good", "Checked")
+
+
+# Tier: submission
+def long_a_restarted_node_says_what_it_waits_for():
+    with Live("3-a-sequencer", AMQP_URL=shared_broker().url) as live:
+        browser = visit(live.address)
+        see(browser, "#title", "1/5")
+        assert "sequencer" in text_of(browser, "#title")
+        while live.until()["step"] < 3:
+            live.do("next")
+        live.do("kill node3", "start node3")
+        live.until(lambda state: texts(state, "transit")[2] == ["x = 20"])
+        live.do("let all")
+        see(browser, "#verdict.doubt", "A write has not reached node3 yet")
+        see(browser, "[data-name=node3] .obstacle", "The hold has stopped its timer.")
+        browser.picture("live-timer")
+
+        browser.click(".obstacle button")
+        see(browser, "#verdict.good", "Checked")
+        assert text_of(browser, ".node .value b") == "x = 10|x = 10|x = 10"
+        for _ in ("en", "pt"):
+            assert clipped(browser, ".row .text") == []
+            browser.keys("l")
+        browser.picture("live-recovered")
+
+
+def clipped(browser, selector):
+    """Returns the texts of those elements that do not show all of theirs."""
+    return browser.run(
+        """return [...document.querySelectorAll(arguments[0])]
+               .filter((each) => each.scrollWidth > each.clientWidth
+                              || each.scrollHeight > each.clientHeight + 1)
+               .map((each) => each.textContent)""",
+        selector,
+    )
+
+
+def long_the_rows_of_a_take_over_fit_a_projector():
+    with Live("paxos-take-over") as live:
+        browser = visit(live.address)
+        while live.until()["step"] < 4:
+            live.do("next")
+        see(browser, ".row .text", "(1.1)")
+        for language in ("en", "pt"):
+            browser.picture(f"live-take-over-{language}")
+            assert clipped(browser, ".row .text") == []
+            browser.keys("l")
 
 
 # ---- the saved page ----

@@ -130,8 +130,9 @@ def play(part, seed):
 
 # Tier: submission only
 def long_the_page_stays_true_in_a_few_random_classes():
-    for part in PARTS:
-        play(part, 1)
+    """In parts 2 to 4, these seeds ask the class while a write waits behind a fault."""
+    for part, seed in zip(PARTS, (1, 4, 3, 4)):
+        play(part, seed)
 
 
 def long_the_page_stays_true_in_random_classes():
