@@ -14,7 +14,7 @@
 #include "common/term/command_prompt.h"
 
 #include <errno.h>
-#include <limits.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -193,21 +193,38 @@ static void add_status(struct kv_client *client, bool ok)
     }
 }
 
+/* Returns false if the reply has no valid address of a leader. */
+static bool read_leader(struct kv_client *client, struct target *leader)
+{
+    char address[KV_ADDRESS_MAX];
+
+    text_copy(address, sizeof address, json_object_text(&client->object, "leader_address"));
+    text_make_printable(address);
+    return target_read(leader, address, NULL) == 0;
+}
+
 /* A leader that listens only on loopback has the address localhost. That leads elsewhere if this client has
  * asked another machine, or has just found the follower at that very address. */
-static bool is_leader_out_of_reach(struct kv_client *client)
+static bool is_out_of_reach(const struct target *leader, const struct target *asked)
 {
-    const struct json_member *member = json_object_get(&client->object, "leader_address");
-    const struct target *asked = &client->rpc.target;
-    char address[KV_ADDRESS_MAX];
-    struct target leader;
+    return target_is_local(leader) && (!target_is_local(asked) || target_is_same(asked, leader));
+}
 
-    if (member == NULL) {
-        return false;
+/* A container's name means nothing outside its network. Compose publishes the ports of the leader and its
+ * followers on the same host. */
+static const char *address_for_user(const struct target *leader, const struct target *asked,
+                                    char room[SHORT_STRING_MAX])
+{
+    struct addrinfo *addresses;
+
+    if (!target_is_local(asked)) {
+        return leader->authority;
     }
-    text_copy(address, sizeof address, member->text);
-    return target_read(&leader, address, NULL) == 0 && target_is_local(&leader) &&
-           (!target_is_local(asked) || target_is_same(asked, &leader));
+    if (getaddrinfo(leader->host, NULL, NULL, &addresses) != 0) {
+        return string_format(room, "localhost:%u", (unsigned)leader->port);
+    }
+    freeaddrinfo(addresses);
+    return leader->authority;
 }
 
 /* Explains the refusal of a follower. Returns false if the reply names no leader. A client in a group's
@@ -215,23 +232,26 @@ static bool is_leader_out_of_reach(struct kv_client *client)
 static bool add_way_to_leader(struct kv_client *client)
 {
     const char *refusal = _("error: only the leader accepts SET. Type EXIT, and then:");
-    char label[PATH_MAX];
+    char room[SHORT_STRING_MAX];
+    struct target leader;
 
     if (config_text(GROUP_FOLDER_VARIABLE, NULL) != NULL) {
-        snprintf(label, sizeof label, "%s\n  %s run --rm prompt ", refusal,
-                 config_text("LAB_COMPOSE", "docker compose"));
-        return add_line(client, label, "leader", false);
+        const char *compose = config_text("LAB_COMPOSE", "docker compose");
+        return add_line(client, STRING_OF("%s\n  %s run --rm prompt ", refusal, compose), "leader", false);
     }
-    if (is_leader_out_of_reach(client)) {
+    if (!read_leader(client, &leader)) {
+        return add_line(client, _("error: only the leader accepts SET: send it to the node named "), "leader",
+                        false);
+    }
+    if (is_out_of_reach(&leader, &client->rpc.target)) {
         buffer_add_string(&client->output,
                           _("error: only the leader accepts SET, and only from its own machine.\n"
                             "For other machines, start it with BIND_HOST=0.0.0.0\n"));
-        return true;
+    } else {
+        buffer_add_format(&client->output, "%s\n  %s client --target %s\n", refusal, program_invocation_name,
+                          address_for_user(&leader, &client->rpc.target, room));
     }
-    snprintf(label, sizeof label, "%s\n  %s client --target ", refusal, program_invocation_name);
-    return add_line(client, label, "leader_address", false) ||
-           add_line(client, _("error: only the leader accepts SET: send it to the node named "), "leader",
-                    false);
+    return true;
 }
 
 /* Replaces the JSON line in `output` by lines for a person. */

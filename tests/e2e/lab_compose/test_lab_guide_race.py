@@ -6,11 +6,12 @@ import json
 import math
 import re
 import signal
+import subprocess
 import sys
 from pathlib import Path
 
 from group_folder import NODES, Folder, addresses_of, multicast, start_nodes, stop_all
-from ordem import lab, program, wait_until
+from ordem import Skip, lab, program, succeeds, wait_until
 from paxos import Cluster
 from rabbitmq import shared_broker
 from replica_group import Store
@@ -189,21 +190,36 @@ def test_a_write_that_is_discarded_and_later_delivered_gets_a_second_table():
         guide.ends_with("race is 2  race is 2", agree("race"))
 
 
-def test_a_followers_refusal_names_a_command_for_that_terminal():
-    with Folder() as folder, Store("parte4", shared_broker(), **folder.settings) as store:
-        nodes = [store.start(name, name.rstrip("12")) for name in PARTE4[:2]]
-        leader, follower = addresses_of(nodes)
-        with guided(folder, "parte4", PARTE4[:2], [leader, follower]) as guide:
-            last_screen(guide)  # the follower knows its leader now
-        command = [program("parte4"), "client", "--target", follower]
-        in_compose = "\n  docker compose run --rm prompt leader\n"
-        by_hand = f"\n  {program('parte4')} client --target localhost:{leader.split(':')[1]}\n"
+def refusal_shows(follower, advice, **settings):
+    wait_until(lambda: "leader_address" in follower.set("x", 1), "the leader's announcement")
+    command = [program("parte4"), "client", "--target", *addresses_of([follower])]
+    with Terminal(200, 24, *command, **settings) as terminal:
+        wait_until(lambda: "HELP" in "".join(terminal.screen()), terminal.screen)
+        terminal.tmux("send-keys", "SET x 2", "Enter")
+        wait_until(lambda: re.search(f"^  {advice}$", "\n".join(terminal.screen()), re.M), terminal.screen)
 
-        for settings, advice in (folder.settings, in_compose), ({}, by_hand):
-            with Terminal(200, 24, *command, **settings) as terminal:
-                wait_until(lambda: "HELP" in "".join(terminal.screen()), terminal.screen)
-                terminal.tmux("send-keys", "SET x 2", "Enter")
-                wait_until(lambda: advice in "\n".join(terminal.screen()), terminal.screen)
+
+def test_a_followers_refusal_names_a_command_for_that_terminal():
+    with Folder() as folder, Store("parte4", shared_broker()) as store:
+        leader, follower = store.start("leader", "leader"), store.start("follower1", "follower")
+        refusal_shows(follower, "docker compose run --rm prompt leader", **folder.settings)
+        refusal_shows(follower, f".*/parte4 client --target localhost:{leader.port()}")
+
+
+def test_on_the_host_a_refusal_does_not_name_the_leaders_container():
+    if not succeeds("unshare", "--uts", "true"):
+        raise Skip("this user cannot change the host name")
+    script = f"hostname container.invalid && exec {program('parte4')} leader"
+    with Store("parte4", shared_broker()) as store:
+        environment = store.environment(BIND_HOST="0.0.0.0", DATA_DIR=f"{store.folder}/leader")
+        command = ["unshare", "--uts", "sh", "-c", script]
+        with subprocess.Popen(command, env=environment, stderr=subprocess.DEVNULL) as leader:
+            try:
+                refusal_shows(
+                    store.start("follower1", "follower"), r".*/parte4 client --target localhost:\d+"
+                )
+            finally:
+                leader.kill()
 
 
 if __name__ == "__main__":
