@@ -94,12 +94,11 @@ def test_the_second_broker_is_used_when_the_first_is_dead():
 def test_a_silent_broker_is_noticed_and_the_loop_goes_on():
     queue = unique("q")
     broker = file_broker()
-    steps = [f"queue:{queue}", f"consume:{queue}"]
     with (
-        Probe(broker.url, *steps, AMQP_HEARTBEAT="1") as idle,
-        Probe(broker.url, *steps, AMQP_HEARTBEAT="1") as busy,
-        Probe(broker.url, *steps, AMQP_HEARTBEAT="1") as stuck,
-        Probe(broker.url, *steps, AMQP_HEARTBEAT="60") as patient,
+        Probe(broker.url, f"queue:{queue}", f"consume:{queue}", AMQP_HEARTBEAT="1") as idle,
+        Probe(broker.url, f"queue:{queue}", AMQP_HEARTBEAT="1") as busy,
+        Probe(broker.url, f"queue:{queue}", AMQP_HEARTBEAT="1") as stuck,
+        Probe(broker.url, f"queue:{queue}", AMQP_HEARTBEAT="60") as patient,
     ):
         probes = (idle, busy, stuck, patient)
         for probe in probes:

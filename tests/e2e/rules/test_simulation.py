@@ -129,10 +129,15 @@ def simulation_of(folder, source):
 def with_bug(folder, old, new):
     """The text of the changed file, and of the rule if that is another file."""
     pattern = r"\s+".join(map(re.escape, old.split()))
-    paths = [path for path in glob.glob(f"{ROOT}/{folder}/*.c") if re.search(pattern, read_source(path))]
+    sources = glob.glob(f"{ROOT}/{folder}/*.c") + glob.glob(f"{ROOT}/{folder}/recovery/*.c")
+    paths = [path for path in sources if re.search(pattern, read_source(path))]
     assert len(paths) == 1, (old, paths)
     rule = "" if paths[0].endswith("/order.c") else read_source(f"{folder}/order.c")
-    return re.sub(pattern, new, read_source(paths[0])) + rule
+    # The text is compiled in another folder, so the headers beside its file need their whole paths.
+    source = re.sub(
+        r'#include "(?!common/)', f'#include "{os.path.dirname(paths[0])}/', read_source(paths[0])
+    )
+    return re.sub(pattern, new, source) + rule
 
 
 def search(simulation, seed, runs=2000, **settings):
