@@ -60,7 +60,6 @@ class Excuse(NamedTuple):
 NO_EXCUSE = Excuse("", "", "")
 MACHINES = "docs/machines.md"
 PARTE2 = "parte2-multipub/README.md"
-PARTE4 = "parte4-leader/README.md"
 RECOVERY = "docs/recovery.md"
 PAXOS = "paxos/README.md"
 PAXOS_RARE = "paxos/reference.md"
@@ -97,7 +96,7 @@ LOST_MAJORITY = Excuse(
 # ---- another group's data ----
 
 FOREIGN_LEADER = Excuse(
-    PARTE4, "with the folder of another group. | It exits", "another group.*afresh", every, itself
+    RECOVERY, "with the folder of another group | It exits", "another group.*afresh", every, itself
 )
 FOREIGN_MEMBER = Excuse(PAXOS_RARE, "with another cluster's data |", "another cluster.*afresh", stale=itself)
 FOREIGN_SERVER = Excuse(CHAT, "| a server has another chat's data |", "another chat.*afresh", stale=itself)

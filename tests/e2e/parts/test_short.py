@@ -553,7 +553,7 @@ def read(*path):
 def rows_of_the_table(language):
     """Returns the short file, and the arguments of `lab run`."""
     row = r"^\| \[.*\]\((.*)\) \| \[`\w+`\]\(.*?\) \| (?:`(.*)`|.*) \|$"
-    found = re.findall(row, read(f"docs/tasks{language}.md"), re.M)
+    found = re.findall(row, read(f"docs/simplifications{language}.md"), re.M)
     return [(os.path.normpath(f"docs/{short}"), arguments) for short, arguments in found]
 
 
@@ -567,8 +567,20 @@ def test_each_simplification_is_a_task_or_a_row_of_the_table():
     for language in ("", ".pt-BR"):
         page = read(f"docs/tasks{language}.md")
         assert re.findall(r"`build/lab try (\w+) --short --level ([\w-]+)`", page) == list(TASKS)
+        page = read(f"docs/simplifications{language}.md")
         for function, path in re.findall(r"\[`(\w+)`\]\((.*?)\)", page):
             assert re.search(rf"^\w.*\b{function}\(", read("docs", path), re.M), (function, path)
+
+
+def test_each_task_names_its_folder_and_the_services_of_its_compose_file():
+    process = r"\b(?:node\d|follower\d|server\d|ana|bia|caio)\b|(?<=`)(?:leader|sequencer)(?=`)"
+    for language in ("", ".pt-BR"):
+        tasks = re.findall(r"^### \d+\. .*?(?=^##)", read(f"docs/tasks{language}.md"), re.M | re.S)
+        for (part, _), task in zip(TASKS, tasks, strict=True):
+            folder = re.search(rf"`({part}[\w-]*/short)`", task)[1]
+            services = re.findall(r"^  (\w+):", read(folder, "docker-compose.yml"), re.M)
+            named = set(re.findall(process, task))
+            assert named and named <= set(services), task
 
 
 def long_each_failure_of_the_tasks_shows_by_hand():
