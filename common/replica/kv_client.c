@@ -292,7 +292,7 @@ static bool begin_event(struct kv_client *client, const char *event)
     if (!command_traits(client->type).has_key || !log_begin(&client->log, LOG_INFO, event)) {
         return false;
     }
-    log_id(&client->log, "message_uuid", text_of(client->uuid.text));
+    log_text(&client->log, "message_uuid", text_of(client->uuid.text));
     log_string(&client->log, "command_type", command_type_name(client->type));
     log_string(&client->log, "key", client->key);
     return true;

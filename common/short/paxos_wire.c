@@ -17,7 +17,7 @@ static int processes[NODES + 1];
 
 /* ---- sending ---- */
 
-/* Prints a line such as:  vote     #1 ballot 11: SET x "1" (node1) */
+/* Prints a line such as:  vote     #1 ballot 11: SET x="1" node1 */
 static void show(struct message message)
 {
     printf(_("%-8s #%d ballot %d"), kinds[message.kind], message.seq, message.ballot);

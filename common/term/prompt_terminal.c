@@ -41,9 +41,10 @@ static struct {
     uv_poll_t readable;
     uv_signal_t resized, continued;
     uv_timer_t watch;
-    bool is_taken;    /* this process is in the foreground, and has set the terminal's modes */
-    bool has_ended;   /* on_end was called */
-    EditLine *editor; /* NULL for plain lines, and until the process first comes to the foreground */
+    bool is_taken;      /* this process is in the foreground, and has set the terminal's modes */
+    bool has_ended;     /* on_end was called */
+    bool is_unattended; /* the terminal is a container's log, and no user has attached to it yet */
+    EditLine *editor;   /* NULL for plain lines, and until the process first comes to the foreground */
     History *history;
     struct buffer plain_line;
     char prompt[80];
@@ -152,7 +153,7 @@ static bool has_terminal(void)
 
 static bool shows_prompt(void)
 {
-    return terminal.editor != NULL && has_terminal();
+    return terminal.editor != NULL && !terminal.is_unattended && has_terminal();
 }
 
 static void hide_prompt(void)
@@ -189,11 +190,21 @@ static void show_prompt(void)
     }
 }
 
+/* A container's log gets no prompt and no terminal codes until a user attaches to its terminal. */
+static void attend(void)
+{
+    if (terminal.is_unattended) {
+        terminal.is_unattended = false;
+        show_prompt();
+    }
+}
+
 /* `docker attach` also sends SIGWINCH. */
 static void on_resized(uv_signal_t *handle, int number)
 {
     (void)handle;
     (void)number;
+    attend();
     if (shows_prompt()) {
         el_resize(terminal.editor);
         hide_prompt();
@@ -415,6 +426,7 @@ static void on_readable(uv_poll_t *handle, int status, int events)
         prompt_terminal_update();
         return;
     }
+    attend();
     bool has_more = status >= 0 && read_typed();
     while (has_more && terminal.has_next_byte) { /* no event will announce that byte */
         has_more = read_key();
@@ -443,7 +455,7 @@ void prompt_terminal_update(void)
 static char *get_prompt(EditLine *editor)
 {
     (void)editor;
-    return terminal.prompt;
+    return terminal.is_unattended ? "" : terminal.prompt;
 }
 
 /* Assumes UTF-8 if no locale is set, as in most containers. */
@@ -557,6 +569,7 @@ int prompt_terminal_open(struct prompt *prompt, uv_loop_t *loop, const char *nam
         return status;
     }
     owner = prompt;
+    terminal.is_unattended = has_margin();
     /* uv_poll_init has set O_NONBLOCK. The log's output shares that flag, and would lose lines in a burst. */
     (void)fcntl(STDIN_FILENO, F_SETFL, fcntl(STDIN_FILENO, F_GETFL) & ~O_NONBLOCK);
     use_utf8();

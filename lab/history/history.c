@@ -102,8 +102,11 @@ bool history_is_before(const struct history *history, uint32_t earlier, uint32_t
 {
     const struct event *first = &history->events[earlier];
     const struct event *second = &history->events[later];
+    bool is_request = first->kind == EVENT_INVOKE || first->kind == EVENT_COMPLETE;
+    bool lacks_microseconds = history->processes[first->process].is_from_screen && !is_request;
+    int64_t latest_us = first->wall_us + (lacks_microseconds ? 999 : 0);
 
-    return first->wall_us + history_slack(history, first->process, second->process) < second->wall_us;
+    return latest_us + history_slack(history, first->process, second->process) < second->wall_us;
 }
 
 bool history_is_copy(const struct history *history, uint32_t one, uint32_t other)

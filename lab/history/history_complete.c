@@ -82,7 +82,7 @@ static bool handles_command_after(const struct history *history, const struct pr
 
 /* The group still runs if some node has started, and has neither stopped nor crashed. If other nodes have
  * stopped, this node must have handled a command after the last stop. Otherwise its log was
- * only truncated. */
+ * only truncated. A chat server's screen shows no commands by default. */
 static bool is_running(const struct history *history)
 {
     int64_t stopped_us = INT64_MIN;
@@ -103,7 +103,9 @@ static bool is_running(const struct history *history)
         }
         bool started = node->starts > 0 || !history->about_commands; /* a small exercise may log no start */
         bool up = node->role == ROLE_REPLICA && started && !node->stopped && !node->last_incarnation->crashed;
-        if (up && (stopped_us == INT64_MIN || handles_command_after(history, node, stopped_us))) {
+        bool hides_commands = node->is_server && node->is_from_screen && node->delivery_count == 0;
+        if (up &&
+            (stopped_us == INT64_MIN || hides_commands || handles_command_after(history, node, stopped_us))) {
             return true;
         }
     }

@@ -53,6 +53,7 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
     const struct history *history = judging->history;
     struct clock_record *clocks = memory_new(history->clock_count * sizeof *clocks);
     uint64_t rounds = 0;
+    bool omits_corrections = false;
     int64_t skew_ms = 0; /* the largest spread before any round */
 
     for (size_t i = 0; i < history->clock_count; i++) {
@@ -61,6 +62,7 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
     qsort(clocks, history->clock_count, sizeof *clocks, compare_rounds);
     for (const struct clock_record *next = clocks; next < clocks + history->clock_count;) {
         struct clock_round round = read_round(&next, clocks + history->clock_count);
+        omits_corrections |= history->has_screens && round.summary != NULL && round.ahead == NULL;
         if (round.summary == NULL || round.ahead == NULL || round.behind == NULL) {
             continue;
         }
@@ -77,7 +79,9 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
         }
     }
     free(clocks);
-    if (rounds == 0) {
+    if (omits_corrections && verdict->count == 0) {
+        verdict_doubt(verdict, _("the screen omits the corrections of some rounds"));
+    } else if (rounds == 0) {
         verdict_exempt(verdict, _("no server has logged a round of clock synchronization"));
     } else if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,

@@ -72,13 +72,16 @@ static void check_contents(const struct history *history, struct verdict *verdic
 
 /* ---- epochs ---- */
 
-/* `highest` is the line with the highest epoch so far; HISTORY_NONE before the first. */
-static void check_epoch(struct verdict *verdict, uint32_t *highest, uint32_t line)
+/* `highest` is the line with the highest epoch so far; HISTORY_NONE before the first. Returns false if the
+ * line may hide an older epoch: a screen shows a delivery of epoch 1 like one that has no epoch. */
+static bool check_epoch(struct verdict *verdict, uint32_t *highest, uint32_t line)
 {
     const struct event *events = verdict->history->events;
 
     if (events[line].epoch == LOG_RECORD_NO_NUMBER) {
-        return;
+        bool may_omit_epoch = events[line].kind == EVENT_DELIVER &&
+                              verdict->history->processes[events[line].process].is_from_screen;
+        return !may_omit_epoch || *highest == HISTORY_NONE || events[*highest].epoch == 1;
     }
     if (*highest == HISTORY_NONE || events[line].epoch >= events[*highest].epoch) {
         *highest = line;
@@ -89,6 +92,7 @@ static void check_epoch(struct verdict *verdict, uint32_t *highest, uint32_t lin
                         the_count(events[*highest].seq), the_count(events[*highest].epoch));
         verdict_cite(verdict, line, *highest);
     }
+    return true;
 }
 
 /* ---- one after the other ---- */
@@ -160,8 +164,10 @@ static bool check_delivery(struct verdict *verdict, const struct incarnation *in
     return first <= lowest && (lowest <= 1 || !follows_unnumbered(history, number));
 }
 
-/* Returns false if the log may lack numbers that the incarnation delivered. */
-static bool check_incarnation(struct verdict *verdict, const struct incarnation *incarnation)
+/* Returns false if the log may lack numbers that the incarnation delivered. Clears `*shows_epochs` if it may
+ * lack an epoch. */
+static bool check_incarnation(struct verdict *verdict, const struct incarnation *incarnation,
+                              bool *shows_epochs)
 {
     uint32_t last = HISTORY_NONE; /* the line with the previous number */
     uint32_t highest_epoch = HISTORY_NONE;
@@ -188,7 +194,7 @@ static bool check_incarnation(struct verdict *verdict, const struct incarnation 
                             the_writer(number), the_command(event->command));
             verdict_cite(verdict, number);
         }
-        check_epoch(verdict, &highest_epoch, number);
+        *shows_epochs &= check_epoch(verdict, &highest_epoch, number);
     }
     return whole;
 }
@@ -198,6 +204,7 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
     const struct history *history = judging->history;
     uint32_t highest_epoch = HISTORY_NONE;
     bool whole = true;
+    bool shows_epochs = true;
 
     if (history->numbered_count == 0) {
         verdict_exempt(verdict, _("no command has a seq"));
@@ -206,12 +213,13 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
     check_one_to_one(history, verdict);
     check_contents(history, verdict);
     for (size_t i = 0; i < history->numbered_count; i++) {
-        check_epoch(verdict, &highest_epoch, history->commands[history->numbered[i].command].seq_event);
+        shows_epochs &=
+            check_epoch(verdict, &highest_epoch, history->commands[history->numbered[i].command].seq_event);
     }
     for (size_t i = 0; i < history->incarnation_count; i++) {
         const struct process *process = &history->processes[history->incarnations[i].process];
         if (process->logs_seq) {
-            whole &= check_incarnation(verdict, &history->incarnations[i]);
+            whole &= check_incarnation(verdict, &history->incarnations[i], &shows_epochs);
         } else if (process->delivery_count > 0) { /* other programs need not log numbers */
             whole = false;
         }
@@ -220,6 +228,8 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
         verdict_count(verdict, verdict->count,
                       "in %" PRIu64 " case, a number was reused, skipped or out of order",
                       "in %" PRIu64 " cases, a number was reused, skipped or out of order");
+    } else if (!shows_epochs) {
+        verdict_doubt(verdict, _("a delivery shows no epoch, although an earlier one had an epoch above 1"));
     } else if (!whole) {
         verdict_doubt(verdict,
                       _("the logs do not show the numbers of all commands: log seq with each delivery"));

@@ -12,7 +12,7 @@ struct log_view_line {
 
 /* Initialise with zeros. */
 struct log_view {
-    bool digests_ids;            /* see log_short.h */
+    bool digests_ids;            /* see log_screen.h */
     struct log_view_line *lines; /* not shown yet, in the order of time */
     size_t count, capacity;
     size_t skipped;           /* the lines that came when the view was full */

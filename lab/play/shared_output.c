@@ -1,6 +1,8 @@
 /* The output is a Unix socket. With SO_PASSCRED, each read returns the bytes of one writer, and its pid. */
 #include "lab/play/shared_output.h"
 
+#include "lab/logs/screen_line.h"
+
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -57,8 +59,10 @@ const char *shared_output_read(struct shared_output *output, const struct group 
         }
         for (struct text rest = {bytes, (size_t)length}; rest.length > 0;) {
             struct text line = text_take(&rest, '\n');
-            buffer_add_format(&output->lines, "%-9s %.*s\n", find_writer(group, &message), (int)line.length,
-                              line.bytes);
+            if (screen_line_find(line).bytes != line.bytes) { /* a log line names its node itself */
+                buffer_add_format(&output->lines, "%-9s ", find_writer(group, &message));
+            }
+            buffer_add_format(&output->lines, "%.*s\n", (int)line.length, line.bytes);
         }
     }
     return buffer_string(&output->lines);

@@ -225,7 +225,7 @@ void session_log_complete(struct chat_session *session, enum write_outcome outco
     struct log *log = &session->process->log;
 
     if (log_begin(log, LOG_INFO, "complete")) {
-        log_id(log, "message_uuid", text_of(session->request_id.text));
+        log_text(log, "message_uuid", text_of(session->request_id.text));
         log_string(log, "status", statuses[outcome]);
         log_end(log);
     }

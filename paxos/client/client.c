@@ -37,7 +37,7 @@ static void log_event(struct client_process *client, struct log *log, const stru
     text_copy(sender, sizeof sender, message->sender_id);
     log->options.node = sender;
     if (log_begin(log, LOG_INFO, answer == NULL ? "invoke" : "complete")) {
-        log_id(log, "message_uuid", message->message_uuid);
+        log_text(log, "message_uuid", message->message_uuid);
         log_text(log, "sender_id", message->sender_id);
         log_string(log, "command_type", command_type_name(message->command_type));
         log_text(log, "key", message->key);

@@ -2,6 +2,7 @@
 #include "lab/history/log_source.h"
 #include "lab/judge/judge.h"
 #include "lab/logs/log_plain.h"
+#include "lab/logs/screen_line.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <sys/mman.h>
@@ -27,6 +28,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             judgement_free(&judgement);
         }
         history_free(&history);
+        screen_lines_free(&sources.screen);
+        short_ids_free(&sources.short_ids);
     }
     close(descriptor);
     return 0;

@@ -38,7 +38,7 @@ def run_script(chat, script, as_file=False, **settings):
         )
 
     # Standard error has messages for the user, and no log line.
-    assert b"node=" not in run.stderr and b"ERROR" not in run.stderr, run.stderr
+    assert not re.search(rb"\d\d:\d\d:\d\d|level=", run.stderr), run.stderr
     return run.stdout.decode().splitlines(), run.returncode
 
 

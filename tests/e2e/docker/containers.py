@@ -31,6 +31,9 @@ BROKER_PORTS = {"parte2": 5682, "parte3": 5683, "parte4": 5672}
 AMQP = b"AMQP\0\0\x09\x01"
 UP, LEFT, ENTER, CTRL_D, CTRL_P_CTRL_Q = "\x1b[A", "\x1b[D", "\r", "\x04", "\x10\x11"
 FIELD = re.compile(r'(\w+)=("(?:[^"\\]|\\.)*"|\{.*?\}(?= |$)|\S+)')
+COMMAND = re.compile(
+    r'(?P<command_type>\w+) (?:(?P<key>\w+)(?:=(?P<value>"(?:[^"\\]|\\.)*"))? )?(?P<sender_id>[\w.-]+):(?P<id>[\w-]+)'
+)
 
 OWN_SETTINGS = ("NET_", "MULTICAST_", "AMQP_", "LOG_", "COMPOSE_", "NO_COLOR")
 # Settings from the developer's shell must not affect the tests.
@@ -170,6 +173,14 @@ def break_parte3(clone):
     rule.write_text(re.sub(r"bool is_next = .*;", "bool is_next = true;", rule.read_text()))
 
 
+def fields_of(text):
+    """Returns the fields of a log line, from the text after its event. Values keep their quotes."""
+    command = COMMAND.search(text)
+    if command is None:
+        return dict(FIELD.findall(text))
+    return command.groupdict() | dict(FIELD.findall(text[command.end() :]))
+
+
 class Composition:
     """A compose file of a part's folder, and the containers that it names."""
 
@@ -243,9 +254,9 @@ class Composition:
         """Returns for each node its events of these kinds in `docker compose logs`, as dictionaries."""
         found = {}
         for line in plain(self.compose("logs", "--no-color")[1]).splitlines():
-            match = re.search(r"\[node=([\w.-]+)\] (\w+) +(.*)", line)
+            match = re.search(r"\d\d:\d\d:\d\d\.\S+ ([\w.-]+) (\w+) +(.*)", line)
             if match and match[2] in kinds:
-                found.setdefault(match[1], []).append(dict(FIELD.findall(match[3]), event=match[2]))
+                found.setdefault(match[1], []).append(fields_of(match[3]) | {"event": match[2]})
         return found
 
     def judge(self):

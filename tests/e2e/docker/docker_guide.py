@@ -32,7 +32,6 @@ def follow_guide(composition, settings):
         teacher = Teacher(composition.folder, settings, terminals)
         teacher.follow(teacher.start(f"make {teacher.part} && {compose} up"))
         teacher.stop()
-        teacher.start_for_a_projector(compose)
 
 
 def story():

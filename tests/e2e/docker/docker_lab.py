@@ -100,7 +100,7 @@ def play_works(clone):
     with clone.at_terminal("> ", "lab", "play", "parte3") as person:
         check("lab play parte3: a prompt", person.sees(r"node1> "), person.text[-2000:])
         person.keys("SET x 1" + ENTER)
-        check("a command reaches node3", person.sees(r"node3 +deliver +SET x"), person.text[-2000:])
+        check("a command reaches node3", person.sees(r"node3 +deliver +#\d+ SET x"), person.text[-2000:])
         person.keys("\x03")
         check("Ctrl-C ends it", person.ends() in (0, 130), person.text[-2000:])
 

@@ -255,7 +255,6 @@ def use_folder(composition):
         saved_log_is_judged(composition, name)
         teacher.follow(up.guides_commands())  # the demos have changed the leader
         stops(up, name, container)
-        teacher.start_for_a_projector("docker compose")
 
     if name == "parte3":
         with Shell(composition.folder, "docker compose up") as up:

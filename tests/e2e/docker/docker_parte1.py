@@ -24,7 +24,7 @@ from containers import (
 
 NODES = ["node1", "node2", "node3"]
 CONTAINERS = [f"kv_{node}" for node in NODES]
-UUID4 = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}")
+SHORT_ID = re.compile(r"[0-9a-f]{8}")
 COMPOSITION = Composition("parte1-multicast", CONTAINERS)
 
 
@@ -76,28 +76,28 @@ def commands_reach_all(first, second):
 
     events = [event for node in NODES for event in seen[node]]
     check(
-        "each delivery in docker compose logs holds sender_id, message_uuid and ordem_local",
+        "each delivery in docker compose logs has the sender, the id and the local order",
         events
         and all(
             event.get("sender_id") in NODES
-            and UUID4.fullmatch(event.get("message_uuid", ""))
-            and event.get("ordem_local", "").isdigit()
+            and SHORT_ID.fullmatch(event.get("id", ""))
+            and event.get("local", "").isdigit()
             for event in events
         ),
         json.dumps(events, indent=1),
     )
     check(
-        "ordem_local counts from 1 at each node",
+        "local counts from 1 at each node",
         all(
-            [event.get("ordem_local") for event in seen[node]] == [str(i + 1) for i in range(len(seen[node]))]
+            [event.get("local") for event in seen[node]] == [str(i + 1) for i in range(len(seen[node]))]
             for node in NODES
         ),
         json.dumps(seen, indent=1),
     )
 
-    ids = [{event.get("message_uuid") for event in seen[node]} for node in NODES]
+    ids = [{event.get("id") for event in seen[node]} for node in NODES]
     check(
-        "a command has the same message_uuid everywhere, and each command its own",
+        "a command has the same id everywhere, and each command its own",
         ids[0] == ids[1] == ids[2] and len(ids[0]) == 2,
         json.dumps(seen, indent=1),
     )
@@ -122,7 +122,7 @@ def print_shows_snapshots(first):
 def prompt_is_usable(first):
     check(
         "log lines appear at the attached terminal, with the prompt drawn again below them",
-        first.sees(r"deliver +sender_id=node2 .*\n") and first.sees(r"\n" + re.escape(first.prompt) + r"$"),
+        first.sees(r"deliver SET \S+ node2:.*\n") and first.sees(r"\n" + re.escape(first.prompt) + r"$"),
         repr(first.text[-1500:]),
     )
 

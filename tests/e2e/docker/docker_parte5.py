@@ -48,7 +48,7 @@ def log_of(container):
 def leader():
     """Returns the leading server according to the logs, or None if there is none."""
     for container in SERVERS:
-        turns = re.findall(r"\] (?:elect|step_down) +state=(\S+)", log_of(container))
+        turns = re.findall(r" (?:elect|step_down) .*\bstate=(\S+)", log_of(container))
         if turns and turns[-1] == "leads" and state(container).get("Running"):
             return container
     return None

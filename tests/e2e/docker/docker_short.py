@@ -93,7 +93,9 @@ def runs_an_edit_beside_the_running_up(group):
 def goes_on_with_a_majority(group):
     group.run("kill node1")
     group.type_at("node2", "SET y 3")
-    check_screen(group, "two nodes decide a write", group.sees(r'^node3-1 +\| deliver  #3 SET y "3"'))
+    check_screen(
+        group, "two nodes decide a write", group.sees(r'^node3-1 +\| \S+ node3 deliver #3 SET y="3"')
+    )
 
 
 def chat_survives_its_primary(group):
@@ -132,7 +134,7 @@ def survives_a_restart(group):
         group.run("kill leader")
         group.run("start leader")
         check_screen(group, "attach works after a restart", group.type_at("leader", "SET y 3") == "null")
-        discard = r"^follower2-1 +\| discard  #1 SET y \"3\""
+        discard = r"^follower2-1 +\| \S+ follower2 discard #1 SET y=\"3\""
         check_screen(group, "the leader types no second SET x 1", group.sees(discard))
         check("the file has survived the kill", "start number 2" in group.run("logs leader")[1])
 

@@ -62,10 +62,6 @@ class Teacher:
         self.session = re.findall(r"^    (.*)", self.up.guides_steps(), re.M)
         return commands
 
-    def start_for_a_projector(self, compose):
-        self.start(f"LOG_FORMAT=short {compose} up")
-        self.stop()
-
     # ---- the experiments ----
 
     def race(self, line):

@@ -104,8 +104,9 @@ def test_a_client_of_paxos_may_have_a_log_or_none():
     script = 'p start role="proposer"; a start; b start; p send m1; a deliver m1 seq=1; b deliver m1 seq=1'
     status, out, _ = lab("compare", "-", input=log(script, "paxos").encode())
     said = " ".join(out.split())
-    assert status == 2 and "no send line by" in said and "add it" not in said, out
-    for cause in "not among the files", "curl", "PROMPT_LOG_FILE", "--lines", "--expect":
+    assert status == 2 and "has no log of its requests" in said, out
+    assert "send line" not in said.lower() and "add it" not in said, out
+    for cause in "curl", "PROMPT_LOG_FILE", "--expect":
         assert said.count(cause) == 1, (cause, out)
 
     status, out, _ = lab("compare", "-", "--expect", "total_order", input=log(script, "paxos").encode())

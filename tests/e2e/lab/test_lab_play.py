@@ -72,7 +72,7 @@ def test_a_terminal_has_a_prompt_for_each_node_and_ctrl_c_stops_all():
 
         shows("^node1>")
         for line, answer in (
-            ("SET x olá", 'node3 +deliver SET x = "olá"'),
+            ("SET x olá", 'node3 +deliver SET x="olá"'),
             ("node3", "^node3>"),
             ("GET x", '^x = "olá"'),
             ("dance", "unknown command"),
@@ -150,10 +150,10 @@ def test_paxos_shows_its_phases_and_its_majority_but_no_noise():
             return subprocess.run(["grep", "-rqF", "--include=*.jsonl", text, play.folder]).returncode == 0
 
         wait_until(lambda: is_logged('"circuit":"open"') and is_logged('"fault":"partition"'), "the noise")
-        expect(play, "SET x 2", 'deliver SET x = "2"')
+        expect(play, "SET x 2", r'deliver #\d+ SET x="2"')
         assert not re.search("circuit|fault", "".join(play.lines)), play.lines
-        expect(play, "SET x 3", 'deliver SET x = "3"')
-        ids = set(re.findall(r"SET x = .* id=(\w+)", "".join(play.lines)))
+        expect(play, "SET x 3", r'deliver #\d+ SET x="3"')
+        ids = set(re.findall(r"SET x=\S+ \S+:(\w+)", "".join(play.lines)))
         assert len(ids) > 1, "the commands of one client must not look like retries"
 
 
@@ -168,7 +168,7 @@ def test_a_pasted_kill_waits_for_the_lines_before_it():
             terminal.type(b"exit\r")
             terminal.read(b"To judge this session")
             assert terminal.wait() == 0
-    assert re.search(rb'deliver publish sala = "bom\\tdia" from=ana seq=\d', before_kill), before_kill
+    assert re.search(rb'deliver #\d+ epoch=\d+ publish sala="bom\\tdia" ana:', before_kill), before_kill
     assert b"not valid UTF-8" in before_kill and b"type join sala" in before_kill, before_kill
 
 
@@ -192,9 +192,9 @@ def test_the_chat_shows_the_lamport_clocks_of_a_post():
     with playing("parte5") as play:
         expect(play, "login ana", r"(?m)^OK")
         expect(play, "create sala", r"(?m)^OK")
-        expect(play, "pub sala bom dia", "send +publication clock=")
-        expect(play, None, "send +ack clock=")
-        sends = re.findall(r"server\d +send +(\w+) clock=(\d+)", "".join(play.lines))
+        expect(play, "pub sala bom dia", 'send +"publication" clock=')
+        expect(play, None, 'send +"ack" clock=')
+        sends = re.findall(r'server\d +send +"(\w+)" clock=(\d+)', "".join(play.lines))
         first = {step: min(int(clock) for name, clock in sends if name == step) for step, _ in sends}
         assert first["copy"] < first["ack"] < first["answer"] < first["publication"], play.lines
         events = re.findall(r"(server\d) +(?:send|receive) .*clock=(\d+)", "".join(play.lines))
@@ -231,7 +231,7 @@ def test_nohup_protects_the_lab():
     with playing("parte1", before=["nohup"]) as play:
         play.send_signal(signal.SIGHUP)
         for value in "12":
-            expect(play, f"SET x {value}", f'deliver SET x = "{value}"')
+            expect(play, f"SET x {value}", f'deliver .*SET x="{value}"')
 
 
 # ---- the experiments of the greeting, and the words of a scene ----
@@ -269,7 +269,7 @@ def long_the_experiment_of_parte2_makes_the_replicas_disagree():
 
 def long_the_experiment_of_parte3_shows_a_command_that_is_held_back():
     output = type_experiment("parte3", AMQP_URL=shared_broker().url)
-    steps = ('node3 +hold +SET x = "2"', 'node3 +deliver SET x = "1"', 'node3 +deliver SET x = "2"')
+    steps = ('node3 +hold +#2 SET x="2"', 'node3 +deliver #1 SET x="1"', 'node3 +deliver #2 SET x="2"')
     assert_in_order(output, *steps, r"\(✓\) total order", "3 replicas end with the same data")
 
 
@@ -282,9 +282,11 @@ def long_the_experiment_of_paxos_is_a_duel():
     output = type_experiment("paxos", TIMEOUT_MS="2000")
     duel, end = output[output.index("In transit") :].rsplit("In transit", 1)
     assert len(set(re.findall(r"(proposer-\d) elect", duel))) == 2 and "deliver" not in duel, output
-    assert_in_order(duel, "prepare tries to lead ballot=", "promised ballot=", r"elect +leads: [^\n]*ballot=")
-    assert_in_order(end, "refuse +a ballot below")
-    assert_in_order(end, 'deliver SET x = "1"', r"\(✓\) total order")
+    assert_in_order(
+        duel, 'prepare "tries to lead" ballot=', "promised ballot=", r'elect +"leads: [^\n]*ballot='
+    )
+    assert_in_order(end, 'refuse +"a ballot below')
+    assert_in_order(end, 'deliver #1 SET x="1"', r"\(✓\) total order")
     assert "✗" not in end, output
 
 
@@ -367,9 +369,9 @@ def long_a_command_that_is_lost_on_its_way_to_the_sequencer_is_missing():
 
 def test_leader_names_the_place_for_writes_as_in_a_scene():
     with playing("parte4", AMQP_URL=shared_broker().url) as play:
-        expect(play, "node2\nleader SET x 1", 'node3 +deliver +SET x = "1"')
+        expect(play, "node2\nleader SET x 1", 'node3 +deliver #1 SET x="1"')
     with playing("paxos") as play:
-        expect(play, "leader SET x 1", 'learner-3 +deliver +SET x = "1"')
+        expect(play, "leader SET x 1", 'learner-3 +deliver #1 SET x="1"')
     with playing("parte1") as play:
         expect(play, "leader SET x 1", "parte1 has no leader")
 
@@ -395,11 +397,11 @@ def long_a_follower_names_the_way_to_the_leader():
 def long_the_delay_of_the_pages_makes_typed_commands_disagree():
     """The delays are seeded. They decide the order of two commands that are up to five seconds apart."""
     with playing("parte1", "--delay", "0-10000ms", "--seed", "0") as play:
-        expect(play, "SET x 1\nnode2 SET x 2", 'send +SET x = "2"')
+        expect(play, "SET x 1\nnode2 SET x 2", 'send +SET x="2"')
         delays = {}
         for node in ("node1", "node2"):
             for value in "12":
-                found = expect(play, None, rf'{node} +fault +delay SET x = "{value}".* delay_ms=(\d+)')
+                found = expect(play, None, rf'{node} +fault +delay SET x="{value}".* delay_ms=(\d+)')
                 delays[node, value] = int(found[1])
         play.terminate()
     assert delays["node1", "1"] > delays["node1", "2"] + 5000 and delays["node2", "1"] < delays["node2", "2"]
@@ -505,7 +507,7 @@ def test_the_standard_error_of_a_member_is_shown_without_its_log():
             with playing("parte1", *options, PYTHONPATH=f"{ROOT}/examples/languages") as session:
                 expect(session, "SET x 1", "node3 +got it")
             screen = "".join(session.lines)
-            assert "[node=" not in screen and "total order is violated" not in screen, screen
+            assert "machine=" not in screen and "total order is violated" not in screen, screen
 
 
 def test_messages_that_are_held_when_the_user_leaves_are_no_loss():

@@ -347,7 +347,7 @@ def test_the_prompt_of_parte1_shows_answers_and_leaves_the_node_running():
 
                 shows("^node2>")
                 for line, answer in (
-                    ("SET x olá", 'node2 +deliver SET x = "olá"'),
+                    ("SET x olá", 'node2 +deliver SET x="olá"'),
                     ("GET x", '^x = "olá"'),
                     ("dance", "unknown command"),
                 ):

@@ -36,7 +36,7 @@ class Terminals(Group):
 def set_x(writer, value, *readers):
     writer.type(f"SET x {value}")
     for node in (writer, *readers):
-        node.wait_for_text(f'deliver  #1 SET x "{value}"')
+        node.wait_for_text(f'deliver #1 SET x="{value}"')
 
 
 def a_node_restarts(group):

@@ -4,6 +4,7 @@
 import json
 import os
 import random
+import re
 import signal
 import subprocess
 import sys
@@ -345,7 +346,9 @@ def test_a_bad_setting_stops_the_program_with_one_line_that_names_it():
                 timeout=LIMIT,
                 env=group.environment(NODE_ID="n") | {name: value},
             )
-            lines = [line for line in done.stderr.decode().splitlines() if "[node=" not in line]
+            lines = [
+                line for line in done.stderr.decode().splitlines() if not re.match(r"[-+:.T\d]+ n ", line)
+            ]
             assert done.returncode == 1 and len(lines) == 1, (name, value, done)
             assert name in lines[0] and value[:50] in lines[0], lines
 
@@ -484,7 +487,7 @@ def test_on_a_terminal_there_is_a_prompt_with_editing_and_history():
             assert other.delivered()[-1] == ("SET", "nome", "São João")
 
             # Ctrl-D on an empty line quits.
-            terminal.read('deliver SET nome = "São João"'.encode())
+            terminal.read('deliver SET nome="São João"'.encode())
             terminal.type(b"\x04")
             assert terminal.wait() == 0
 

@@ -7,7 +7,7 @@ import sys
 
 from logs import read_log
 from ordem import LIMIT, program, scratch_folder
-from parte1_group import Group
+from parte1_group import Group, command
 from pseudo_terminal import PseudoTerminal
 from tap import main
 
@@ -68,21 +68,29 @@ def test_a_script_in_utf16_is_refused_once():
         assert answers == b"error: the input is in UTF-16: save it as UTF-8\n", answers
 
 
-def test_short_lines_in_a_pipe_keep_the_logged_keys():
+def test_a_pipe_gets_the_line_for_people_under_both_names_of_its_format():
     with Group() as group:
-        _, lines = piped(b"SET nome Maria da Silva\n", group.environment(NODE_ID="ana", LOG_FORMAT="short"))
-        assert b'deliver SET nome = "Maria da Silva" sender_id=ana ordem_local=1' in lines, lines
+        for name in "short", "text":
+            _, lines = piped(b"SET nome Maria da Silva\n", group.environment(NODE_ID="ana", LOG_FORMAT=name))
+            wanted = rb'^[\d:.]{12} ana deliver SET nome="Maria da Silva" ana:[0-9a-f]{8} local=1$'
+            assert re.search(wanted, lines, re.M), lines
 
 
-def test_the_prompt_of_a_container_never_returns_to_the_start_of_its_row():
-    """`docker compose up` has printed the container's name there."""
+def test_a_container_has_no_prompt_until_a_user_attaches():
+    """Its terminal is also its log. `docker compose up` prints the container's name at the start of each row."""
     with Group() as group, scratch_folder() as shared:
         environment = group.environment(NODE_ID="ana", LAB_GROUP_DIR=shared, TERM="xterm")
         with PseudoTerminal([program("parte1")], environment) as terminal:
-            screen = terminal.read(b"ready")
+            log = terminal.read(b"ready")
             group.send(b"not a command")
-            screen += terminal.read(b"discard")
-        assert b"ana> \x1b[5D\x1b[J" in screen and not re.search(rb"\r[^\n]", screen), screen
+            log += terminal.read(b"level=warning")
+            assert b"ana>" not in log and b"\x1b" not in log, log
+
+            terminal.type(b"\r")
+            screen = terminal.read(b"ana> ")
+            group.send(command())
+            screen += terminal.read(b"deliver")
+        assert b"\x1b[5D\x1b[J" in screen, screen
 
 
 if __name__ == "__main__":

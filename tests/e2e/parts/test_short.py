@@ -217,7 +217,8 @@ def long_a_gap_that_remains_after_a_delivery_is_reported():
         for seq in (3, 1):
             channel.basic_publish("kv4_updates", "", json.dumps(COMMAND | {"seq": seq}))
         follower.process.send_signal(signal.SIGCONT)
-        follower.wait_for_text("deliver  #1 SET x [1] (bia)\nThe missing command is overdue")
+        follower.wait_for_text("The missing command is overdue")
+        assert re.search(r"deliver #1 SET x=\[1\] bia:\S+\nThe missing command", follower.screen())
 
 
 def long_a_follower_and_a_leader_end_with_the_cause_when_the_broker_dies():
@@ -289,7 +290,8 @@ def long_one_process_can_subscribe_and_consume():
         built = compile_short("parte2", group.folder, replacing("broker_subscribe(receive);", also))
         ana = group.add("ana", [built])
         channel.basic_publish("", "recovery", json.dumps(COMMAND))
-        ana.wait_for_text("send     SET x [1] (bia)\ndeliver  SET x [1] (bia)")
+        ana.wait_for_text("deliver SET x=[1] bia:")
+        assert re.search(r"send    SET x=\[1\] bia:\S+\n\S+ ana deliver ", ana.screen()), ana.screen()
 
 
 # ---- what a repair needs ----
@@ -344,9 +346,9 @@ def test_a_control_message_is_not_logged_and_exit_waits_only_for_new_commands():
 
         ana.kill()
         again = Process(group, "again", ["env", "NODE_ID=ana", built], {})
-        again.wait_for_text('deliver  SET x "1" (ana)')
+        again.wait_for_text('deliver SET x="1" ana:')
         group.add("leo", [built])
-        again.wait_for_text('send     SET x "1" (ana)')  # it sends its old command again
+        again.wait_for_text('send    SET x="1" ana:')  # it sends its old command again
         again.type("EXIT")
         assert again.process.wait(LIMIT) == 0 and "also called" not in again.screen(), again.screen()
 
@@ -375,7 +377,7 @@ def test_a_discard_gets_only_a_reason_that_the_node_has_observed():
         )
         ana.type("SET x 1")
         ana.wait_for_text("it has no number")
-        reasons = re.findall(r"^discard .*\n( {9}.*)?", ana.screen(), re.M)
+        reasons = re.findall(r"^\S+ ana discard .*\n( {9}.*)?", ana.screen(), re.M)
         assert [reason.strip()[:16] for reason in reasons] == [
             "",
             "",

@@ -203,7 +203,7 @@ def test_a_bad_message_is_ignored():
     with Group("paxos") as group:
         (node,) = start(group, 1)
         group.send_datagrams(b"", b"{", *(json.dumps(each).encode() for each in [*bad, good]), port=5008)
-        node.wait_for_text('vote     #1 ballot 12: SET x "1" (node2)')
+        node.wait_for_text('vote     #1 ballot 12: SET x="1" node2')
         assert node.screen().count("A message was ignored") == len(bad) + 2, node.screen()
 
 

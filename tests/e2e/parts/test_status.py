@@ -394,12 +394,12 @@ def test_a_shared_screen_shows_a_partition_once_and_keeps_what_the_judge_needs()
         def dropped():
             return [event for event in proposer.events("fault") if event.get("fault") == "partition"]
 
-        wait_until(lambda: len(dropped()) > 3 and "fault=settings" in learner.screen(), proposer.screen)
-        assert "fault=settings" not in proposer.screen(), proposer.screen()
+        wait_until(lambda: len(dropped()) > 3 and "fault   settings" in learner.screen(), proposer.screen)
+        assert "fault   settings" not in proposer.screen(), proposer.screen()
         for member in cluster.all():
             member.stop()
         screen = proposer.screen()
-        assert screen.count("fault=partition") == 1, screen
+        assert screen.count("fault   partition") == 1, screen
         assert "partition=proposer-1|acceptor-1,learner-1" in screen.split("leaving")[0], screen
 
         def verdicts(paths):

@@ -303,7 +303,7 @@ def test_the_judge_finds_the_commands_of_all_clients_in_the_logs():
                 [program("lab"), "compare", "-"], input=logs, capture_output=True, text=True
             ).stdout
 
-        wait_until(lambda: len(re.findall(r'\] complete |"complete"', client.screen())) == 25, client.screen)
+        wait_until(lambda: len(re.findall(r' complete |"complete"', client.screen())) == 25, client.screen)
         wait_until(
             lambda: len({member.status()["writes"] for member in cluster.learners}) == 1, "equal learners"
         )
@@ -881,7 +881,7 @@ def test_a_prompt_in_a_container_logs_text_lines_like_its_main_process():
             text=True,
             timeout=LIMIT,
         )
-    assert re.findall(r"\[INFO\] +\[node=client\S+\] (\w+)", done.stderr) == ["invoke", "complete"], done
+    assert re.findall(r"^[-+:.T\d]+ client\S+ (\w+)", done.stderr, re.M) == ["invoke", "complete"], done
 
 
 if __name__ == "__main__":

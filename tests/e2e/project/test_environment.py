@@ -257,7 +257,7 @@ def long_a_run_starts_its_broker_on_a_file_system_without_permissions():
         assert "total order" in out, out + err
 
 
-def test_a_terminal_shows_one_short_line_for_each_event():
+def test_a_terminal_shows_a_delivery_in_one_row_and_cuts_no_text():
     with (
         Group() as group,
         Terminal(80, 24, program("parte1"), "node", **group.environment(NODE_ID="node1")) as terminal,
@@ -265,11 +265,11 @@ def test_a_terminal_shows_one_short_line_for_each_event():
         wait_until(lambda: " ready " in "".join(terminal.all()), terminal.all)
         group.send(command(key="k" * 200, value="é" * 2000), command())
         wait_until(
-            lambda: re.search(r'^[\d:.]{12} node1 +deliver SET x = "1" ', "\n".join(terminal.all()), re.M),
+            lambda: re.search(r'^[\d:.]{12} node1 +deliver SET x="1" ', "\n".join(terminal.all()), re.M),
             terminal.all,
         )
-        lines = [line for line in terminal.all() if " node1 " in line]
-        assert max(map(len, lines)) <= 80 and 'k… = "éé' in lines[-2] and "uuid" not in "".join(lines), lines
+        lines = [line for line in terminal.all() if " deliver " in line]
+        assert len(lines[-1]) <= 80 and f'{"k" * 200}="{"é" * 2000}"' in lines[-2], lines
 
 
 if __name__ == "__main__":

@@ -126,9 +126,9 @@ def long_gdb_stops_a_node_and_prints_its_command():
             wait_until(lambda: "bia is ready." in bia.all(), bia.all)
             type_from_page(ana, "SET x 1", "deliver")
             wait_until(lambda: "(gdb)" in bia.all(), bia.all)
-            type_from_page(bia, "call command_print(command)", 'SET x "1" (ana)')
+            type_from_page(bia, "call command_print(command)", 'SET x="1" ana')
             type_from_page(bia, "up", "short.c:")
-            type_from_page(bia, "continue", "deliver  SET x")
+            type_from_page(bia, "continue", "deliver SET x")
             bia.tmux("send-keys", "EXIT", "Enter")  # gdb would keep the node from ending with its terminal
             wait_until(lambda: "exited normally" in "".join(bia.all()), bia.all)
 

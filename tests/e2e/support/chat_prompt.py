@@ -1,6 +1,7 @@
 """Runs our own client of the chat, with a whole script or line by line."""
 
 import os
+import re
 import subprocess
 import threading
 
@@ -22,7 +23,9 @@ def run_client(script, *options, **settings):
 def typed(chat, *lines, **settings):
     """Returns the client's output for these lines, and its exit status."""
     done = run_client("".join(line + "\n" for line in lines), **chat.addresses(), **settings)
-    assert "node=" not in done.stderr, done.stderr  # messages for the user, and no log line
+    assert not re.search(
+        r"\d\d:\d\d:\d\d\.\d", done.stderr
+    ), done.stderr  # messages for the user, and no log line
     return done.stdout.splitlines(), done.returncode
 
 

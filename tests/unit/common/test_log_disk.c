@@ -239,7 +239,7 @@ static void a_full_disk_is_reported_once_and_the_screen_still_works(void **state
     }
     const char *shown = unit_log_shown(&unit);
     assert_int_equal(occurrences(shown, "number "), 50);
-    assert_int_equal(occurrences(shown, "[ERROR]"), 1);
+    assert_int_equal(occurrences(shown, "level=error"), 1);
     assert_int_equal(occurrences(shown, "LOG_FILE /dev/full cannot be written: No space left on device"), 1);
     assert_int_equal(unit.log.file.pending.length, 0);
     assert_int_equal(unit.log.file.lost_lines, 51); /* this count includes the report itself */

@@ -89,7 +89,7 @@ static void a_folder_that_cannot_be_flushed_causes_only_a_warning(void **state)
     directory_warn(folder, &unit.log);
     assert_string_equal(unit_log_flushed(&unit), "");
     directory_warn(UNFLUSHABLE, &unit.log);
-    assert_non_null(strstr(unit_log_flushed(&unit), "[WARNING] [node=node1] fault"));
+    assert_non_null(strstr(unit_log_flushed(&unit), "level=warning"));
     assert_non_null(strstr(unit_log_flushed(&unit), UNFLUSHABLE " cannot flush folders"));
     unit_log_close(&unit);
 }

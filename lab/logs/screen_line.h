@@ -1,0 +1,23 @@
+/* Reads the line that Ordem's programs print on a screen (common/log/log_screen.h).
+ *
+ * Many programs begin their lines with a time. So a line counts only if its node has printed a line that only
+ * Ordem prints: one with a command, or a `start` with its date. That line, and a line with the date, may come
+ * later in the logs. A caller that can read the logs twice calls screen_lines_rewind in between. */
+#ifndef ORDEM_SCREEN_LINE_H
+#define ORDEM_SCREEN_LINE_H
+
+#include "lab/logs/log_record.h"
+
+/* Returns the line from its time on, or no text if it does not begin like a screen's line. */
+struct text screen_line_find(struct text line);
+
+/* Parses a line without terminal codes. `own` is the result of screen_line_find. */
+enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text line, struct text own,
+                                    struct log_record *record);
+
+/* Prepares for another pass over the same logs, with what the earlier passes have found. */
+void screen_lines_rewind(struct screen_lines *screen);
+
+void screen_lines_free(struct screen_lines *screen);
+
+#endif
