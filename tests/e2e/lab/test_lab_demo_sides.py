@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from logs import read_log
-from ordem import LIMIT, ROOT, as_typed, expect_usage_error, lab, program, scratch_folder, wait_until
+from ordem import LIMIT, as_typed, expect_usage_error, lab, program, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from tap import main
@@ -78,14 +78,6 @@ def test_the_sequencer_makes_the_replicas_agree():
     pays = "pays: 6 messages instead of 4; 4 delays instead of 2; writes stop while no sequencer runs"
     assert pays in " ".join(screen.split()), screen
     assert "make lessons PART=parte3\n" in screen and screen.endswith("lab demo parte3 parte4\n"), screen
-
-
-def long_the_readme_shows_the_real_screen():
-    for page, language in (("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8")):
-        text = Path(ROOT, page).read_text(encoding="utf-8")
-        shown = re.search(r"lab demo parte2 parte3 --short.*?```text\n(.*?)```", text, re.S)[1]
-        screen = show("parte2", "parte3", options=["--short"], LANG=language, LC_ALL=language)
-        assert shown in screen, screen
 
 
 def test_the_leader_is_cheaper_and_a_follower_refuses_writes():

@@ -73,23 +73,24 @@ def test_the_demo_shows_each_step_between_the_short_programs():
 
 
 # No sanitizer: the copy is built without sanitizers.
-def test_the_readmes_demo_and_first_edit_show_their_screens():
+def test_the_readmes_first_edit_and_its_saved_logs_show_their_screens():
     with copied_repository() as clone:
         source = Path(clone, "parte3-sequencer/short/short.c")
         for page, language in ("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8"):
             text = Path(ROOT, page).read_text()
             settings = {"AMQP_URL": shared_broker().url, "LC_ALL": language}
-            before, after = re.findall(r"```text\n(.*?)```", text, re.S)[-2:]
+            race, verdicts = re.findall(r"```text\n(.*?)```", text, re.S)[-2:]
             edit, demo = re.search(r"(sed -i .*)\n(.*)\n", text).groups()
 
-            status, printed = type_in(clone, re.search(r"`(build/lab demo .*?)`", text)[1], **settings)
-            assert status == 0 and before in printed, printed
             status, printed = type_in(clone, f"{edit} && {demo}", **settings)
-            assert status == 1 and after in printed and "?" not in printed, printed
+            assert status == 1 and race in printed and "?" not in printed, printed
             assert len(printed.splitlines()) <= 23 and not re.search(
                 "sequenc|promises|promete", printed
             ), printed
             replace_file(source, SOURCES["parte3"].read_text())
+
+            status, printed = type_in(clone, re.search(r"^build/lab compare .*", text, re.M)[0], **settings)
+            assert status == 1 and set(verdicts.splitlines()) <= set(printed.splitlines()), printed
 
 
 def test_play_prints_the_lines_of_all_processes_in_their_order():

@@ -602,8 +602,6 @@ def test_the_pages_quote_the_real_code():
         adoption = re.search(r"^if \(promise.*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)[0]
         assert textwrap.indent(adoption, "    ") in read("paxos/short/short.c")
 
-        assert re.search(r"```c\n(.*?)```", read(f"README{language}.md"), re.S)[1] in new
-
 
 def test_the_lessons_stand_side_by_side_only_if_no_line_is_cut():
     longest = "/* A command has arrived. Hold it back until all lower numbers are delivered."

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Types the recipes of docs/troubleshooting.md for a second chat and a second Paxos.
+"""Types the recipes of docs/machines.md for a second chat and a second Paxos.
 
 Each recipe runs in a network namespace, so it keeps the ports of the page."""
 
@@ -15,7 +15,7 @@ from tap import main
 
 
 def recipe_of(heading):
-    page = Path(ROOT, "docs/troubleshooting.md").read_text(encoding="utf-8")
+    page = Path(ROOT, "docs/machines.md").read_text(encoding="utf-8")
     return re.search(rf"### {heading}\n.*?```sh\n(.*?)```", page, re.S)[1]
 
 
