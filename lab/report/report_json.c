@@ -1,4 +1,4 @@
-/* The document of --json. docs/logs-reference.md lists its fields. */
+/* The document of --json. docs/scripts.md lists its fields. */
 #include "lab/report/report.h"
 
 #include "common/system/clock.h"

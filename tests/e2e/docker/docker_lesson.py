@@ -142,11 +142,9 @@ SAVED_LOG = {
 
 
 def saved_log_is_judged(composition, name):
-    """The two lines of docs/docker.md. The file must cause no build."""
+    """The two lines of docs/logs.md. The file must cause no build."""
     lines = ["docker compose logs > run.log", "docker compose run --rm compare run.log"]
-    check(
-        "the page shows how to judge a saved log", "\n".join(lines) in (ROOT / "docs/docker.md").read_text()
-    )
+    check("the page shows how to judge a saved log", "\n".join(lines) in (ROOT / "docs/logs.md").read_text())
     with Shell(composition.folder, " && ".join(lines)) as shell:
         wanted, words = SAVED_LOG[name]
         is_right = shell.ends() == wanted and words in " ".join(shell.output().split())

@@ -171,8 +171,8 @@ def code_of(page, language):
 
 
 def test_the_program_in_the_documentation_writes_a_log_that_can_be_judged():
-    program_text = code_of("logs-reference.md", "python")
-    assert program_text == code_of("logs-reference.pt-BR.md", "python") and program_text.count("\n") <= 20
+    program_text = code_of("compare.md", "python")
+    assert program_text == code_of("compare.pt-BR.md", "python") and program_text.count("\n") <= 20
     with scratch_folder() as folder:
         subprocess.run([sys.executable, "-c", program_text], cwd=folder, check=True)
         status, out, err = lab("compare", folder)
@@ -187,7 +187,7 @@ def test_the_program_in_the_documentation_writes_a_log_that_can_be_judged():
 
 
 def test_foreign_lines_are_judged_and_the_exit_status_follows_the_expected_guarantees():
-    page = Path(ROOT, "docs/logs.md").read_text(encoding="utf-8")
+    page = Path(ROOT, "docs/compare.md").read_text(encoding="utf-8")
     pattern = re.search("--lines '(.*)' my.log", page).group(1)
     lines = re.search(r"`my.log` has these lines:\n\n```\n(.*?)```", page, re.DOTALL).group(1).splitlines()
 

@@ -67,7 +67,7 @@ def test_a_race_fits_on_one_screen_unless_all_is_asked_for():
 
 
 def test_the_smallest_log_of_the_manual_gives_the_screen_of_its_page():
-    for language, page in zip(LANGUAGES, ("logs.md", "logs.pt-BR.md")):
+    for language, page in zip(LANGUAGES, ("compare.md", "compare.pt-BR.md")):
         with scratch_folder() as folder:
             Path(folder, "my.jsonl").write_text(code_of(page, "json"))
             assert code_of(page, "sh") == "build/lab compare my.jsonl\n"
