@@ -80,7 +80,8 @@ def a_node_misses_the_last_command(group):
 
 
 def a_voter_restarts(group):
-    first, second = group.start_nodes(1, 2)
+    first, second, third = group.start_nodes(1, 2, 3)
+    third.kill()
     set_x(first, 1)
     first.process.send_signal(signal.SIGSTOP)
     second.kill()
@@ -100,11 +101,15 @@ def all_nodes_restart(group):
     return lambda: [node.get("x") for node in nodes], 3 * [None], 3 * ["1"]
 
 
-def start_chat(group, *ranks):
+def start_servers(group):
+    return [group.start(name, name) for name in ("server1", "server2", "server3")]
+
+
+def start_chat(group):
     """Returns the servers, and a client whose first post has been stored by all of them."""
     for role in ("broker", "proxy"):
         group.start(role, role)
-    servers = [group.start(f"server{rank}", f"server{rank}") for rank in ranks]
+    servers = start_servers(group)
     ana = group.start("ana")
     ana.type("one")
     for server in servers:
@@ -117,18 +122,17 @@ def posts_in_history(group):
 
 
 def all_servers_restart(group):
-    servers, ana = start_chat(group, 1, 2)
-    servers[0].wait_for_text("publish  #1")
+    servers, ana = start_chat(group)
+    ana.wait_for(lambda: any("publish  #1" in server.screen() for server in servers), "the publication")
     ana.kill()  # a client that has no answer yet would repeat its post to the restarted servers
     for server in servers:
         server.kill()
-    for name in ("server1", "server2"):
-        group.start(name, name)
+    start_servers(group)
     return lambda: posts_in_history(group), 0, 1
 
 
 def the_primary_is_cut_off(group):
-    servers, ana = start_chat(group, 1, 2, 3)
+    servers, ana = start_chat(group)
     (old,) = (server for server in servers if "is the primary" in server.screen())
     others = [server for server in servers if server is not old]
     old.type("CUT")

@@ -109,7 +109,7 @@ def long_the_portuguese_page_shows_the_real_screens():
 def long_gdb_stops_a_node_and_prints_its_command():
     if shutil.which("gdb") is None:
         raise Skip("needs gdb")
-    page = Path(ROOT, "docs/edit.md").read_text("utf-8")
+    page = Path(ROOT, "docs/writing-short.md").read_text("utf-8")
 
     def type_from_page(terminal: Terminal, line: str, answer: str) -> None:
         assert f"`{line}`" in page, line
@@ -117,7 +117,7 @@ def long_gdb_stops_a_node_and_prints_its_command():
         wait_until(lambda: answer in "\n".join(terminal.all()), terminal.all)
 
     with copied_repository() as folder, reserved_port() as port:
-        assert type_in(folder, re.search(r"`(make short .*?)`", page)[1])[0] == 0
+        assert type_in(folder, re.search(r"`(make short DEBUG.*?)`", page)[1])[0] == 0
         ana, bia = (
             Terminal(80, 24, "sh", "-c", f"cd '{folder}' && {line}", LANG="C", MULTICAST_PORT=str(port))
             for line in re.findall(r"^NODE_ID=.*", page, re.M)
