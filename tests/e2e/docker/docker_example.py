@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The plain Dockerfile and Compose file of examples/compose, as docs/short.md uses them.
+"""The plain Dockerfile and Compose file of examples/compose, as docs/docker.md uses them.
 
 Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
 """

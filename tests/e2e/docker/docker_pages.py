@@ -317,6 +317,8 @@ class Student:
         if heading is not None:
             section = section.split(f"\n## {heading}\n")[1].split("\n## ")[0]
         for part in section.split("\n## "):
+            if "cd examples/compose" in part:  # docker_example.py types it
+                continue
             if self.folder.name == "short":  # only its own section is typed there
                 self.change_folder(self.folder.parent)
             self.follow_section(part)
