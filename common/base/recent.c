@@ -245,8 +245,11 @@ void recent_merge(struct recent *recent, struct text list)
 
 void recent_restore(struct recent *recent, struct text list)
 {
+    struct recent restored = {0};
+
+    recent_merge(&restored, list);
     recent_free(recent);
-    recent_merge(recent, list);
+    *recent = restored;
 }
 
 void recent_free(struct recent *recent)
