@@ -1,5 +1,6 @@
 #include "common/base/uuid.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,7 +57,7 @@ bool uuid_is_valid(struct text text)
         return false;
     }
     for (size_t i = 0; i < UUID_LENGTH; i++) {
-        bool right = is_dash(i) ? text.bytes[i] == '-' : text_hex_digit(text.bytes[i]) >= 0;
+        bool right = is_dash(i) ? text.bytes[i] == '-' : isxdigit((unsigned char)text.bytes[i]) != 0;
         if (!right) {
             return false;
         }

@@ -82,21 +82,47 @@ static enum field_kind find_kind(struct text name)
     return FIELD_OTHER;
 }
 
-static bool read_fields(struct event_fields *event, struct text json)
+/* Takes a JSON value. Returns no text if there is none. Most values are strings without a quote inside.
+ * Finding their end with memchr is much faster than json_scan_skip in the node's hottest path. */
+static struct text take_value(struct text *rest)
 {
-    struct json_scan scan = json_scan_of(json);
-    struct field field;
+    struct text value = {0};
+    struct text inside = *rest;
+    const char *quote = text_skip(&inside, "\"") ? memchr(inside.bytes, '"', inside.length) : NULL;
 
+    if (quote != NULL && quote[-1] != '\\') {
+        value = (struct text){rest->bytes, (size_t)(quote + 1 - rest->bytes)};
+    } else {
+        struct json_scan scan = json_scan_of(*rest);
+        json_scan_skip(&scan, &value);
+    }
+    if (value.bytes != rest->bytes) {
+        return (struct text){0};
+    }
+    *rest = (struct text){rest->bytes + value.length, rest->length - value.length};
+    return value;
+}
+
+/* Splits a line as common/log.c writes it: without white space, and without escapes in its names. */
+static bool read_fields(struct event_fields *event, struct text rest)
+{
     event->count = event->done = 0;
     memset(event->values, 0, sizeof event->values);
-    json_scan_enter(&scan, '{');
-    while (event->count < FIELDS_MAX && json_scan_member(&scan, &field.name) &&
-           json_scan_skip(&scan, &field.json)) {
-        field.kind = find_kind(field.name);
-        event->values[field.kind] = field.json;
-        event->items[event->count++] = field;
+    if (!text_skip(&rest, "{")) {
+        return false;
     }
-    return json_scan_end(&scan);
+    while (event->count < FIELDS_MAX && text_skip(&rest, "\"")) {
+        struct field *field = &event->items[event->count++];
+        field->name = text_take(&rest, '"');
+        field->kind = find_kind(field->name);
+        field->json = text_skip(&rest, ":") ? take_value(&rest) : (struct text){0};
+        if (field->json.bytes == NULL) {
+            return false;
+        }
+        event->values[field->kind] = field->json;
+        text_skip(&rest, ",");
+    }
+    return text_is(text_trim(rest), "}");
 }
 
 static bool has(const struct event_fields *event, enum field_kind kind)

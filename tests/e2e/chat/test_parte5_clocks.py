@@ -184,5 +184,21 @@ def test_invalid_settings_of_the_clock_are_refused():
             Process("server", **address, **{name: value}).expect_refusal(name)
 
 
+def long_the_screens_show_one_line_for_each_round_after_the_first():
+    """Only a round with a notable skew is logged at this level. The delays cause that in later rounds, too."""
+    settings = {"LOG_LEVEL": "info", "LOG_FORMAT": "text", "NET_DELAY_MS": "0-80"}
+    with Clocks(0, 2000, -2000, **settings) as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.publish_until(client, lambda: any(event["round"] > 1 for event, _ in chat.rounds()))
+        later = next(f" round={event['round']} " for event, _ in chat.rounds() if event["round"] > 1)
+
+        def states(of_round):
+            lines = [line for server in chat.servers.values() for line in server.screen if of_round in line]
+            return sorted({line.split("state=")[1].split()[0] for line in lines})
+
+        wait_until(lambda: "round" in states(later), "the summary of the later round")
+        assert states(later) == ["round"] and "measured" in states(" round=1 ")
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

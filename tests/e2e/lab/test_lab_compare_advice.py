@@ -134,5 +134,28 @@ def test_the_standard_output_of_a_node_is_not_its_log():
         assert status == 2 and remedy in out + err
 
 
+def test_the_screens_of_the_chat_get_the_command_that_saves_its_json_log():
+    """One server has stopped. The others show no command after that, but they still run."""
+    start = "chat_{0}  | 2026-11-21T10:00:00.000+00:00 {0} start   part=parte5 role=server\n"
+    screens = "".join(map(start.format, ("server1", "server2", "server3")))
+    screens += "chat_server1  | 10:00:09.000 server1 stop\n"
+    status, out, _ = lab("compare", "-", input=screens.encode())
+    assert status == 2 and "shows no deliveries" in out and "--killed" not in out, out
+    assert "docker compose cp guide:/group/log.jsonl run.jsonl" in out, out
+
+
+def test_the_screens_of_a_run_get_the_verdicts_of_its_json_logs():
+    def verdicts(paths):
+        found = json.loads(lab("compare", "--json", *map(str, paths))[1])["verdicts"]
+        return {name: verdict["outcome"] for name, verdict in found.items()}
+
+    for options in [], ["--short"]:
+        with scratch_folder() as folder:
+            lab("run", "parte1", *options, "--race", "--ops", "3", "--out", folder)
+            of_json = verdicts(Path(folder).glob("node*.jsonl"))
+            assert verdicts(Path(folder).glob("*.screen.txt")) == of_json, options
+            assert of_json["no_creation"] == "holds", of_json
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
