@@ -117,6 +117,9 @@ $(OUT)/obj/paxos/%.tiny.o: private ALL_CPPFLAGS += -DPAXOS_TINY_LIMITS
 $(OUT)/obj/paxos/%.tiny.o: paxos/%.c $(compile_stamp) | ready
 	$(compile)
 
+$(paxos_sims): $(call cluster_objects,paxos)
+$(chat_sims): $(call cluster_objects,chat)
+
 # -O0 compiles three times faster. Simulations run long enough to need optimisation.
 $(call objects,$(unit_sources) $(call in_test_folders,tools/*.c)): ALL_CFLAGS += -O0
 
@@ -140,6 +143,7 @@ build/fuzz/obj/%.o: %.c | ready
 		clang $(ALL_CPPFLAGS) $(fuzz_flags) -fsanitize=fuzzer-no-link,address,undefined -MMD -MP -c -o $@ $<
 
 $(foreach source,$(fuzzer_sources),$(eval build/fuzz/$(basename $(notdir $(source))): build/fuzz/obj/$(source:.c=.o)))
+build/fuzz/fuzz_short_command: build/fuzz/obj/common/short/command.o
 $(fuzzers): build/fuzz/libfuzzed.a $(llhttp_objects)
 	$(call say,FUZZ,$@)
 	$(Q)clang $(fuzz_flags) -fsanitize=fuzzer,address,undefined -o $@ $(filter %.o,$^) \

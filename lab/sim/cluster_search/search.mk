@@ -1,11 +1,8 @@
 # The simulations of Paxos and the chat. The script `compile` makes a program of one of these libraries.
-cluster_objects = $(call objects,$(wildcard lab/sim/$(1)/*.c lab/diagram/*.c) \
-	lab/base/wrap.c lab/sim/cluster_search/recorder.c)
 cluster_libraries := $(OUT)/librules-paxos.a $(OUT)/librules-parte5.a
 
-# tests/tests.mk defines paxos_sims and chat_sims, so the Makefile includes it first.
-$(OUT)/librules-paxos.a $(paxos_sims): $(call cluster_objects,paxos)
-$(OUT)/librules-parte5.a $(chat_sims): $(call cluster_objects,chat)
+$(OUT)/librules-paxos.a: $(call cluster_objects,paxos)
+$(OUT)/librules-parte5.a: $(call cluster_objects,chat)
 $(OUT)/librules-paxos.a: $(call objects,$(wildcard paxos/rules/*.c))
 $(OUT)/librules-parte5.a: $(call objects,$(wildcard parte5-chat/rules/*.c))
 $(cluster_libraries): $(call objects,lab/base/screen.c lab/rule/builder/cluster_tasks.c \
