@@ -10,7 +10,7 @@
 #define VALUE_KEPT 1024 /* bytes; a digest stands for the rest */
 
 /* Two SETs of the same value are two writes. */
-struct write {
+struct logged_write {
     struct uuid id, form; /* digests */
     int64_t rank;         /* writes count from 1, in the order of their first step at any replica */
     int64_t seq, epoch;   /* LOG_RECORD_NO_NUMBER if the line has none */
@@ -20,7 +20,7 @@ struct write {
 };
 
 /* A `struct recent` stores only UUIDs, so two hashes take the form of one. */
-struct uuid digest_of(uint64_t first, uint64_t second);
+struct uuid logged_write_digest(uint64_t first, uint64_t second);
 
 /* A command of an unknown type counts as a write. */
 bool line_is_about_write(const struct log_record *line);
@@ -31,8 +31,8 @@ struct uuid write_id_of(const struct log_record *line);
 struct uuid write_form_of(const struct log_record *line);
 
 /* Leaves the rank at 0. */
-struct write write_read(const struct log_record *line);
+struct logged_write logged_write_of(const struct log_record *line);
 
-bool write_has_form_of(const struct write *one, const struct write *other);
+bool write_has_form_of(const struct logged_write *one, const struct logged_write *other);
 
 #endif

@@ -1,16 +1,28 @@
+/* The logs give a transmission no id, so this file has to infer which lines belong to one message.
+ *
+ * An event continues a flight if it has that flight's number in NET_NEXT, or is about the same copy of the
+ * same command at the same process (find_flight). Any other event about a message begins a flight. Its start
+ * is the first of these that exists (add_flight):
+ *
+ *     1. the line that logs the send; of equal sends, the oldest one without a flight to this receiver
+ *     2. for an answer of Paxos, the call that it answers
+ *     3. for `copy`, `learn` and `prepare`, whose sends are in no log, the event that causes the send
+ *     4. the event itself
+ *
+ * A flight ends when its message arrives, is lost, or waits in a process that is killed. */
 #include "lab/report/flights.h"
 
 #include "common/memory.h"
 
-/* The latest event of that type at that process, up to event `at`; or NONE. */
+/* The latest event of that type at that process, up to event `at`; or FLIGHT_NONE. */
 static size_t find_latest(const struct traffic *traffic, size_t at, enum traffic_type type, const char *node)
 {
     for (size_t i = at + 1; i-- > 0;) {
-        if (traffic->events[i].type == type && same(traffic->events[i].node, node)) {
+        if (traffic->events[i].type == type && traffic_same(traffic->events[i].node, node)) {
             return i;
         }
     }
-    return NONE;
+    return FLIGHT_NONE;
 }
 
 static bool is_down(const struct traffic *traffic, size_t at, const char *node)
@@ -18,12 +30,13 @@ static bool is_down(const struct traffic *traffic, size_t at, const char *node)
     size_t killed = find_latest(traffic, at, TRAFFIC_KILL, node);
     size_t restarted = find_latest(traffic, at, TRAFFIC_RESTART, node);
 
-    return killed != NONE && (restarted == NONE || restarted < killed);
+    return killed != FLIGHT_NONE && (restarted == FLIGHT_NONE || restarted < killed);
 }
 
 static bool is_send_of(const struct traffic_event *send, const struct traffic_event *event)
 {
-    return is_command(event) && send->type == TRAFFIC_SEND && same(send->message.uuid, event->message.uuid) &&
+    return traffic_is_command(event) && send->type == TRAFFIC_SEND &&
+           traffic_same(send->message.uuid, event->message.uuid) &&
            send->message.number == event->message.number && send->copy == event->copy;
 }
 
@@ -35,7 +48,8 @@ static size_t find_start(const struct traffic *traffic, size_t at)
     for (size_t i = at; i-- > 0;) {
         const struct traffic_event *earlier = &traffic->events[i];
         bool asks_for_it = event->is_answer && earlier->is_going && earlier->type != TRAFFIC_HOLD &&
-                           same(earlier->node, event->node) && same(earlier->peer, event->peer);
+                           traffic_same(earlier->node, event->node) &&
+                           traffic_same(earlier->peer, event->peer);
         if (is_send_of(earlier, event) || asks_for_it) {
             return i;
         }
@@ -46,7 +60,7 @@ static size_t find_start(const struct traffic *traffic, size_t at)
 static bool has_flight(const struct flights *flights, size_t start, const char *receiver)
 {
     for (size_t i = flights->count; i-- > 0;) {
-        if (flights->items[i].start == start && same(flights->items[i].to, receiver)) {
+        if (flights->items[i].start == start && traffic_same(flights->items[i].to, receiver)) {
             return true;
         }
     }
@@ -64,7 +78,7 @@ static size_t find_oldest_copy(const struct flights *flights, size_t latest, con
         if (!is_send_of(&events[i], &events[latest])) {
             continue;
         }
-        bool is_retry = !events[i].is_between_rules && same(events[i].node, events[oldest].node);
+        bool is_retry = !events[i].is_between_rules && traffic_same(events[i].node, events[oldest].node);
         if (is_retry || has_flight(flights, i, receiver)) {
             break;
         }
@@ -79,14 +93,16 @@ static bool is_cause(const struct traffic_event *cause, const struct traffic_eve
     const struct log_message *message = &event->message;
     bool has_number = cause->message.number == message->number;
 
-    if (same(message->kind, "copy")) {
-        return cause->type == TRAFFIC_DELIVER && same(cause->node, event->peer) && has_number;
+    if (traffic_same(message->kind, "copy")) {
+        return cause->type == TRAFFIC_DELIVER && traffic_same(cause->node, event->peer) && has_number;
     }
-    if (same(message->kind, "learn")) {
-        return cause->type == TRAFFIC_ARRIVAL && same(cause->message.kind, "accept") &&
-               same(cause->peer, event->node) && same(cause->message.label, message->label) && has_number;
+    if (traffic_same(message->kind, "learn")) {
+        return cause->type == TRAFFIC_ARRIVAL && traffic_same(cause->message.kind, "accept") &&
+               traffic_same(cause->peer, event->node) && traffic_same(cause->message.label, message->label) &&
+               has_number;
     }
-    return same(message->kind, "prepare") && cause->type == TRAFFIC_TIMEOUT && same(cause->node, event->node);
+    return traffic_same(message->kind, "prepare") && cause->type == TRAFFIC_TIMEOUT &&
+           traffic_same(cause->node, event->node);
 }
 
 /* Finds the start of an arrow whose send is in no log. Only its arrival, the event `at`, is logged. The arrow
@@ -102,8 +118,8 @@ static size_t find_cause(const struct flights *flights, size_t at, const char *r
     }
     for (size_t i = 0; i < flights->count; i++) {
         const struct flight *other = &flights->items[i];
-        if (other->start == cause && same(other->to, receiver) &&
-            same(other->line->message.kind, events[at].message.kind)) {
+        if (other->start == cause && traffic_same(other->to, receiver) &&
+            traffic_same(other->line->message.kind, events[at].message.kind)) {
             return at;
         }
     }
@@ -120,12 +136,12 @@ static struct flight *add_flight(struct flights *flights, size_t at)
                             .from = event->peer,
                             .to = event->node,
                             .start = find_start(flights->traffic, at),
-                            .end = NONE};
+                            .end = FLIGHT_NONE};
 
     if (event->is_going) {
         flight.from = event->node;
         flight.to = event->peer;
-    } else if (is_command(event) && flight.start != at) {
+    } else if (traffic_is_command(event) && flight.start != at) {
         flight.start = find_oldest_copy(flights, flight.start, flight.to);
         flight.from = flights->traffic->events[flight.start].node;
     } else if (event->peer[0] == '\0') {
@@ -147,12 +163,12 @@ static struct flight *find_flight(struct flights *flights, const struct traffic_
 {
     for (size_t i = flights->count; i-- > 0;) {
         struct flight *flight = &flights->items[i];
-        bool is_same_command = is_command(event) && !flight->is_held &&
-                               same(flight->line->message.uuid, event->message.uuid) &&
+        bool is_same_command = traffic_is_command(event) && !flight->is_held &&
+                               traffic_same(flight->line->message.uuid, event->message.uuid) &&
                                flight->line->copy == event->copy;
         bool has_number = flight->line->held_as == event->held_as;
         bool is_same_message = event->held_as > 0 ? has_number : is_same_command;
-        if (flight->end == NONE && same(flight->line->node, event->node) && is_same_message) {
+        if (flight->end == FLIGHT_NONE && traffic_same(flight->line->node, event->node) && is_same_message) {
             return flight;
         }
     }
@@ -167,14 +183,14 @@ static struct flight *find_redelivered(struct flights *flights, size_t at)
     const struct traffic_event *event = &events[at];
     size_t killed = find_latest(flights->traffic, at, TRAFFIC_KILL, event->node);
 
-    if (!is_command(event) || killed == NONE) {
+    if (!traffic_is_command(event) || killed == FLIGHT_NONE) {
         return NULL;
     }
     for (size_t i = flights->count; i-- > 0;) {
         struct flight *flight = &flights->items[i];
-        bool was_held_at_kill =
-            flight->end == NONE && same(flight->to, event->node) && flight->line < &events[killed];
-        if (was_held_at_kill && same(flight->line->message.uuid, event->message.uuid)) {
+        bool was_held_at_kill = flight->end == FLIGHT_NONE && traffic_same(flight->to, event->node) &&
+                                flight->line < &events[killed];
+        if (was_held_at_kill && traffic_same(flight->line->message.uuid, event->message.uuid)) {
             return flight;
         }
     }
@@ -198,9 +214,9 @@ static void follow_kill(struct flights *flights, size_t at)
 {
     for (size_t i = 0; i < flights->count; i++) {
         struct flight *flight = &flights->items[i];
-        bool is_at_broker = is_command(flight->line) && !flights->traffic->has_datagrams;
-        if (flight->end == NONE && !is_at_broker &&
-            same(flight->line->node, flights->traffic->events[at].node)) {
+        bool is_at_broker = traffic_is_command(flight->line) && !flights->traffic->has_datagrams;
+        if (flight->end == FLIGHT_NONE && !is_at_broker &&
+            traffic_same(flight->line->node, flights->traffic->events[at].node)) {
             flight->end = at;
             flight->is_lost = true;
         }
@@ -214,7 +230,7 @@ static void follow_message(struct flights *flights, size_t at)
     struct flight *flight = find_flight(flights, event);
     bool is_release_or_drop = event->type == TRAFFIC_RELEASE || event->type == TRAFFIC_DROP;
     /* In these cases, a later line shows whether the message arrives. */
-    bool goes_on = event->type == TRAFFIC_STALL || (is_release_or_drop && is_command(event)) ||
+    bool goes_on = event->type == TRAFFIC_STALL || (is_release_or_drop && traffic_is_command(event)) ||
                    (event->type == TRAFFIC_RELEASE && traffic->is_traced);
 
     if (flight == NULL) {

@@ -9,13 +9,13 @@
 #include "lab/report/traffic.h"
 #include "lab/report/traffic_event.h"
 
-#define NONE SIZE_MAX
+#define FLIGHT_NONE SIZE_MAX /* in place of the index of an event or an arrow */
 
 /* One message on its way. `start` and `end` are indexes of events. */
 struct flight {
     const struct traffic_event *line; /* the first line about it; of a redelivered one, the latest hold */
     const char *from, *to;
-    size_t start, end; /* `end` is NONE while it is in transit */
+    size_t start, end; /* `end` is FLIGHT_NONE while it is in transit */
     bool is_held, is_lost;
     size_t arrow; /* its number in the diagram */
 };

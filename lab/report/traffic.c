@@ -68,7 +68,7 @@ static enum traffic_type type_of(const struct traffic *traffic, const cJSON *lin
         return TRAFFIC_IGNORED; /* of the chat, the diagram shows only the posts */
     }
     const char *state = logged_string(line, "state");
-    if (logged_is(line, "event", "elect") && !same(state, "takes over") &&
+    if (logged_is(line, "event", "elect") && !traffic_same(state, "takes over") &&
         !log_election_is_won(text_of(state))) {
         return TRAFFIC_IGNORED; /* a server of the chat follows, or waits */
     }
@@ -83,13 +83,13 @@ static enum traffic_type type_of(const struct traffic *traffic, const cJSON *lin
 /* True for the chat's answers to pings, which repeat the previous acknowledgement. */
 static bool repeats_ack(const struct traffic *traffic, const struct traffic_event *event)
 {
-    if (!same(event->message.kind, "ack") || event->held_as > 0) {
+    if (!traffic_same(event->message.kind, "ack") || event->held_as > 0) {
         return false;
     }
     for (size_t i = traffic->count; i-- > 0;) {
         const struct traffic_event *earlier = &traffic->events[i];
-        if (same(earlier->message.kind, "ack") && same(earlier->node, event->node) &&
-            same(earlier->peer, event->peer)) {
+        if (traffic_same(earlier->message.kind, "ack") && traffic_same(earlier->node, event->node) &&
+            traffic_same(earlier->peer, event->peer)) {
             return earlier->message.number == event->message.number;
         }
     }
@@ -228,7 +228,7 @@ static const char *find_post(const struct traffic *traffic, const struct flight 
         /* The last delivery before the message counts. Without one, the first after it does: a server may log
          * a delivery only after it has sent the message. */
         bool is_better = post[0] == '\0' || event < flight->line;
-        if (event->type == TRAFFIC_DELIVER && same(event->node, flight->from) && is_better &&
+        if (event->type == TRAFFIC_DELIVER && traffic_same(event->node, flight->from) && is_better &&
             event->message.number == flight->line->message.number) {
             post = event->message.text;
         }
@@ -247,15 +247,16 @@ static bool write_label(const struct traffic *traffic, const struct flight *flig
     const struct log_message *message = &flight->line->message;
 
     buffer_clear(out);
-    if (is_command(flight->line) && message->number > 0) {
+    if (traffic_is_command(flight->line) && message->number > 0) {
         buffer_add_format(out, "#%s %s", message->label, message->text);
-    } else if (is_command(flight->line)) {
+    } else if (traffic_is_command(flight->line)) {
         buffer_add_string(out, message->text);
     } else if (is_replication(message)) {
         const char *post = find_post(traffic, flight);
         buffer_add_format(out, "%s %s", message->kind, post);
-        return post[0] != '\0' || flight->end == NONE;
-    } else if (same(message->kind, "refused")) { /* its ballot is the acceptor's, and not the refused one */
+        return post[0] != '\0' || flight->end == FLIGHT_NONE;
+    } else if (traffic_same(message->kind,
+                            "refused")) { /* its ballot is the acceptor's, and not the refused one */
         buffer_add_format(out, _("refused: promised %s"), message->label);
     } else {
         buffer_add_format(out, "%s %s %s", message->kind, message->label, message->detail);
@@ -270,9 +271,10 @@ static bool follows_arrival(const struct traffic *traffic, size_t at)
 
     for (size_t i = at; i-- > 0;) {
         const struct traffic_event *earlier = &traffic->events[i];
-        if (same(earlier->node, event->node)) {
+        if (traffic_same(earlier->node, event->node)) {
             return earlier->type == TRAFFIC_ARRIVAL &&
-                   (same(earlier->message.uuid, event->message.uuid) || same(earlier->message.kind, "copy"));
+                   (traffic_same(earlier->message.uuid, event->message.uuid) ||
+                    traffic_same(earlier->message.kind, "copy"));
         }
     }
     return false;
@@ -285,7 +287,7 @@ static bool already_leads(const struct traffic *traffic, size_t at)
     for (size_t i = at; i-- > 0;) {
         enum traffic_type type = traffic->events[i].type;
         bool changes_role = type == TRAFFIC_ELECT || type == TRAFFIC_STEP_DOWN || type == TRAFFIC_KILL;
-        if (changes_role && same(traffic->events[i].node, traffic->events[at].node)) {
+        if (changes_role && traffic_same(traffic->events[i].node, traffic->events[at].node)) {
             return type == TRAFFIC_ELECT;
         }
     }
@@ -352,9 +354,9 @@ static void draw_mark(const struct traffic *traffic, size_t at, struct diagram *
 
 static void draw_end(const struct flight *flight, struct diagram *diagram)
 {
-    if (flight->arrow != NONE && flight->is_lost) {
+    if (flight->arrow != FLIGHT_NONE && flight->is_lost) {
         diagram_lose(diagram, flight->arrow);
-    } else if (flight->arrow != NONE) {
+    } else if (flight->arrow != FLIGHT_NONE) {
         diagram_arrive(diagram, flight->arrow);
     }
 }
@@ -365,7 +367,8 @@ static unsigned owner_of(const struct flight *flight)
     struct text name = text_of(flight->line->message.from);
     int64_t number;
 
-    if (is_command(flight->line) && text_skip(&name, "node") && text_to_int(name, 1, UINT8_MAX, &number)) {
+    if (traffic_is_command(flight->line) && text_skip(&name, "node") &&
+        text_to_int(name, 1, UINT8_MAX, &number)) {
         return (unsigned)number;
     }
     return 0;
@@ -376,7 +379,7 @@ static void draw_start(const struct traffic *traffic, struct flight *flight, str
     const struct log_message *message = &flight->line->message;
     struct buffer label = {0};
 
-    flight->arrow = NONE;
+    flight->arrow = FLIGHT_NONE;
     if (write_label(traffic, flight, &label)) {
         flight->arrow = diagram_send(diagram, flight->from, flight->to, buffer_string(&label));
         diagram_set_owner(diagram, flight->arrow, owner_of(flight));

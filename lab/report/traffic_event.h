@@ -35,7 +35,10 @@ enum traffic_type {
     TRAFFIC_HEAL,
 };
 
-/* These three functions depend on the order of the enum. */
+/* The next three functions compare ranges of the enum. */
+_Static_assert(TRAFFIC_HOLD + 1 == TRAFFIC_RELEASE && TRAFFIC_ARRIVAL + 1 == TRAFFIC_DELIVER &&
+                   TRAFFIC_STEP_DOWN + 1 == TRAFFIC_KILL && TRAFFIC_RESTART + 1 == TRAFFIC_CUT,
+               "a new type at the edge of a range needs a change of these functions");
 
 static inline bool is_intervention(enum traffic_type type)
 {
@@ -66,12 +69,12 @@ struct traffic_event {
     struct log_message message; /* for a cut or a margin, only the text */
 };
 
-static inline bool same(const char *a, const char *b)
+static inline bool traffic_same(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;
 }
 
-static inline bool is_command(const struct traffic_event *event)
+static inline bool traffic_is_command(const struct traffic_event *event)
 {
     return event->message.uuid[0] != '\0';
 }

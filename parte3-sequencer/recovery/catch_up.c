@@ -1,5 +1,18 @@
 /* How a node catches up after a restart or a gap: it asks its peers for their store, and answers their
- * requests. It also watches the sequencer, because a gap can be given up only while that runs. */
+ * requests.
+ *
+ * A node has a gap if it knows of a number that it has not delivered. It asks for the missing commands again
+ * and again. After GIVE_UP_MS it skips them, and from then on looks for a peer that has them. A gap ages only
+ * while the sequencer runs, so this file also watches the sequencer.
+ *
+ * Suppose that a node has delivered 1 to 4, has received 7, and has then heard the sequencer announce 9:
+ *
+ *     order.next_seq    5   the next number to deliver
+ *     last_seq()        4   the last number in the store, which this node offers to its peers
+ *     gap_seq           5   the gap whose age is gap_ms; progress starts a new one
+ *     seen_seq          7   the highest number that has arrived with a command or a store
+ *     order.known_seq   9   the highest number that the rule has heard of
+ *     latest_seq        9   the number in the sequencer's latest message, which need not be the highest */
 #include "../node.h"
 #include "checkpoint.h"
 #include "common/base/min_max.h"

@@ -16,6 +16,8 @@ struct right_line {
     struct text files;
 };
 
+/* A built-in exercise keeps its test solutions in the repository's tests. A teacher's exercise keeps them in
+ * its own folder. */
 static const char *folder_of(const struct exercise *exercise)
 {
     const char *in_tests = PATH_OF("%s/../course/tests/exercises/%s", exercise->home, exercise->name);
