@@ -189,8 +189,7 @@ static int find_speaker(struct nemesis *nemesis, const struct world *world)
 }
 
 /* Each driver gets a request after its first output. The opponent is then cut off at once. The first driver
- * goes on until its next output, which a backlog follows in each phase but the first.
- */
+ * goes on until its next output, which a backlog follows in each later phase. */
 static const struct move *answer_in_comeback(struct nemesis *nemesis, const struct world *world, int speaker)
 {
     struct phase *phase = &nemesis->phase;

@@ -55,8 +55,9 @@
 #define CHANCE_OF_CONTINUATION 0.4
 #define CHANCE_OF_DEPTH        0.85
 
+#define CHANCE_OF_COMEBACK 0.1 /* at a level that asks for them */
+
 /* Of the runs of a solution without disks: in general, and if clients repeat scripts of several items. */
-#define CHANCE_OF_COMEBACK     0.1
 #define CHANCE_OF_BUSY_RUN     0.15
 #define CHANCE_OF_BUSY_SCRIPTS 0.5
 #define BUSY_PERCENT           150 /* of the level's steps */

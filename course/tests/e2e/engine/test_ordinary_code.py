@@ -234,7 +234,6 @@ JAVASCRIPT_AS_JSON = """
 
 
 def test_a_value_may_also_be_used_as_plain_json_gives_it():
-    """Version 1.2.0 promised that."""
     for file in [
         python(
             PYTHON_AS_JSON,

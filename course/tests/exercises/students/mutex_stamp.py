@@ -1,4 +1,4 @@
-"""Ricart and Agrawala with a named tuple as the stamp. In 1.2.0 it arrives as a list, as its page says."""
+"""Ricart and Agrawala with a named tuple as the stamp. It compares a stamp with a list."""
 
 from collections import namedtuple
 

@@ -3,7 +3,7 @@ package earlier;
 import java.util.*;
 import ordem.Node;
 
-/** Works with version 1.2.0: it has its own now and random, and reads the objects that it sent as maps. */
+/** It has its own now and random, and reads the objects that it sent as maps. */
 public class Earlier extends Node {
     enum Role { LEADER }
 
