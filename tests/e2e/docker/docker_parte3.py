@@ -66,6 +66,7 @@ def cluster_and_single_broker_take_turns(_):
             part = Part("parte3", NODES, "kv3_rabbitmq", composition)
             check(f"{composition.file} works after the other file", composition.starts() and delivers(part))
         CLUSTER.down("--volumes")
+        CLUSTER.remove_nameless_volumes()  # Docker keeps the one that has passed to a new container
         CLUSTER.leaves_nothing()
     finally:
         CLUSTER.remove()
