@@ -77,7 +77,7 @@ def runs_an_edit_beside_the_running_up(group):
     """The first program has no sequencer, so its two writes stay in the broker's queue."""
     with edited(group, "broker_consume(INBOX, sequence);", "(void)sequence;"):
         group.start()
-        group.sees(r"^node2-1 +\| send ")
+        group.sees(r"^node2-1 +\| \S+ node2 send ")
     broker = group.run("ps --quiet rabbitmq")[1].strip()
     started = run("docker", "inspect", "--format={{.State.StartedAt}}", broker)
 

@@ -55,7 +55,7 @@ def the_first_process_restarts(group):
     first.kill()
     first = group.start_first()
     (ana if group.part == "parte3" else first).type("SET x 2")
-    bia.wait_for_text('SET x "2"')
+    bia.wait_for_text('SET x="2"')
     return lambda: bia.get("x"), "1", "2"
 
 
