@@ -165,8 +165,9 @@ void server_do_member_action(struct server *server, const struct replication_act
     case REPLICATION_DROPPED:
         count_majority(server);
         log_member(server, action->to, LOG_WARNING, "disconnect",
-                   server->replicated->waits_since_ms == 0 ? N_("does not answer: writes continue without it")
-                                                           : CHAT_NO_MAJORITY);
+                   server->replicated->waits_since_ms == 0
+                       ? N_("does not answer: writes continue without it")
+                       : N_("does not answer: writes must wait for a majority"));
         break;
     case REPLICATION_RETURNED:
         count_majority(server);
@@ -186,7 +187,8 @@ const char *server_waiting_reason(const struct server *server)
     uint64_t now_ms = server_rules_ms(server);
     uint64_t takeover_ms = 2 * state->timeout_ms; /* a takeover that succeeds is over by then */
     /* A client must learn of a missing majority before it gives up, even if the primary has died first. */
-    uint64_t patience_ms = strcmp(state->wait_refusal, CHAT_NO_MAJORITY) == 0 ? state->timeout_ms : takeover_ms;
+    uint64_t patience_ms =
+        strcmp(state->wait_refusal, CHAT_NO_MAJORITY) == 0 ? state->timeout_ms : takeover_ms;
     bool is_stuck = state->waits_since_ms > 0 && now_ms - state->waits_since_ms >= patience_ms;
     bool just_fell_silent = server_is_mute(server) && now_ms - server->disk_since_ms < takeover_ms;
 

@@ -97,6 +97,12 @@ TABLE = [
             "reference": ("{} counts as dead", "{} is alive"),
         },
     ),
+    Row(
+        "majority",
+        GONE,
+        "server2",
+        {LEADER: ("the backup server2 is silent", "*writes must wait for a majority", "server2 answers")},
+    ),
     Row("bully", GONE, "server2", {LEADER: ("the backup server2 is silent", "server2 answers")}),
     Row(
         "bully",
@@ -147,13 +153,13 @@ def paxos_members(group):
     return members
 
 
-def chat_members(group, coordination):
+def chat_members(group, coordination, **settings):
     members = {}
     for role in ("broker", "proxy"):
         port = group.port()
         group.settings[role.upper()] = f"127.0.0.1:{port}"
         members[role] = ("parte5", role, {"CLIENTS_PORT": "0", "SERVERS_PORT": port})
-    group.settings |= {"COORDINATION": coordination}
+    group.settings |= {"COORDINATION": coordination} | settings
     if coordination == "bully":
         port = group.port()
         members["reference"] = ("parte5", "reference", {"REFERENCE_PORT": port})
@@ -176,8 +182,12 @@ SYSTEMS = {
         paxos_members,
         {"proposer-*": NEW_LEADER, "learner-1": "follows *", "store-1": "synchronised*"},
     ),
-    "bully": (
+    "majority": (
         lambda group: chat_members(group, "bully"),
+        {"server1": "accepts writes now", "server2": "follows server1"},
+    ),
+    "bully": (  # without a majority, one of its two servers can lead alone
+        lambda group: chat_members(group, "bully", QUORUM="none"),
         {"server1": "accepts writes now", "server2": "follows server1", "reference": "server2 is alive"},
     ),
     "lease": (lambda group: chat_members(group, "lease"), {"server*": "accepts writes now|follows server?"}),
