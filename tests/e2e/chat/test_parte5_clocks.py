@@ -185,7 +185,7 @@ def test_invalid_settings_of_the_clock_are_refused():
 
 
 def long_the_screens_show_one_line_for_each_round_after_the_first():
-    """Only a round with a notable skew is logged at this level. The delays cause that in later rounds, too."""
+    """This level logs only rounds with a notable skew. The delays give later rounds such a skew."""
     settings = {"LOG_LEVEL": "info", "LOG_FORMAT": "text", "NET_DELAY_MS": "0-80"}
     with Clocks(0, 2000, -2000, **settings) as chat, chat.client() as client:
         create_ana_and_geral(client)

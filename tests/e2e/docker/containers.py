@@ -32,7 +32,8 @@ AMQP = b"AMQP\0\0\x09\x01"
 UP, LEFT, ENTER, CTRL_D, CTRL_P_CTRL_Q = "\x1b[A", "\x1b[D", "\r", "\x04", "\x10\x11"
 FIELD = re.compile(r'(\w+)=("(?:[^"\\]|\\.)*"|\{.*?\}(?= |$)|\S+)')
 COMMAND = re.compile(
-    r'(?P<command_type>\w+) (?:(?P<key>\w+)(?:=(?P<value>"(?:[^"\\]|\\.)*"))? )?(?P<sender_id>[\w.-]+):(?P<id>[\w-]+)'
+    r'(?P<command_type>\w+) (?:(?P<key>\w+)(?:=(?P<value>"(?:[^"\\]|\\.)*"))? )?'
+    r"(?P<sender_id>[\w.-]+):(?P<id>[\w-]+)"
 )
 
 OWN_SETTINGS = ("NET_", "MULTICAST_", "AMQP_", "LOG_", "COMPOSE_", "NO_COLOR")

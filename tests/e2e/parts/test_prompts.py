@@ -77,7 +77,7 @@ def test_a_pipe_gets_the_line_for_people_under_both_names_of_its_format():
 
 
 def test_a_container_has_no_prompt_until_a_user_attaches():
-    """Its terminal is also its log. `docker compose up` prints the container's name at the start of each row."""
+    """Its terminal is also its log. Compose prints the container's name at the start of each row."""
     with Group() as group, scratch_folder() as shared:
         environment = group.environment(NODE_ID="ana", LAB_GROUP_DIR=shared, TERM="xterm")
         with PseudoTerminal([program("parte1")], environment) as terminal:
