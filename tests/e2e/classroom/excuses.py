@@ -62,7 +62,7 @@ MACHINES = "docs/machines.md"
 PARTE2 = "parte2-multipub/README.md"
 RECOVERY = "docs/recovery.md"
 PAXOS = "paxos/README.md"
-PAXOS_RARE = "paxos/reference.md"
+PAXOS_FAILURES = "paxos/reference.md"
 CHAT = "parte5-chat/operating.md"
 LOST_LINK = '"event":"(disconnect|unreachable)"'
 NO_ANSWER = "no answer"  # from a client; on a volume, a follower has no link that it could lose
@@ -71,9 +71,9 @@ NO_ANSWER = "no answer"  # from a client; on a volume, a follower has no link th
 
 CLOSED_FIRST = Excuse(MACHINES, "the other machines cannot use the system", LOST_LINK, others, others)
 CLOSED_LEARNER = Excuse(
-    PAXOS_RARE, "drops the connections to an acceptor, learner", '"disconnect","peer":"learner', stale=itself
+    PAXOS_FAILURES, "drops the connections to an acceptor, learner", '"disconnect","peer":"learner', stale=itself
 )
-CLOSED_SERVER = Excuse(CHAT, "| a firewall blocks a server's port |", "open TCP port 556")
+CLOSED_SERVER = Excuse(CHAT, "| A firewall blocks a server's port. |", "open TCP port 556")
 MOVED_FIRST = Excuse(MACHINES, "| a broker, or most of the acceptors |", LOST_LINK, every, every)
 MOVED_MEMBER = Excuse(MACHINES, "treat it as crashed", "has lost the address", stale=itself)
 
@@ -98,8 +98,8 @@ LOST_MAJORITY = Excuse(
 FOREIGN_LEADER = Excuse(
     RECOVERY, "with the folder of another group | It exits", "another group.*afresh", every, itself
 )
-FOREIGN_MEMBER = Excuse(PAXOS_RARE, "with another cluster's data |", "another cluster.*afresh", stale=itself)
-FOREIGN_SERVER = Excuse(CHAT, "| a server has another chat's data |", "another chat.*afresh", stale=itself)
+FOREIGN_MEMBER = Excuse(PAXOS_FAILURES, "A member starts with another cluster's data", "another cluster.*afresh", stale=itself)
+FOREIGN_SERVER = Excuse(CHAT, "| A server has another chat's data. |", "another chat.*afresh", stale=itself)
 FOREIGN_VOLUME = Excuse(CHAT, "wait for that volume", "another volume", stale=itself)
 
 OLD_PROPOSER = FOREIGN_MEMBER._replace(stale=none, forgets=every)

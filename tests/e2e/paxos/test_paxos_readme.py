@@ -163,8 +163,8 @@ def test_every_line_is_answered_as_the_page_says():
 
 def follow_recipe(cluster, kills):
     """Returns the result of the recipe's `lab compare`."""
-    page = pathlib.Path(ROOT, "paxos/README.md").read_text(encoding="utf-8")
-    section = page.split("\n### Start each process by hand\n")[1].split("\n#")[0]
+    page = pathlib.Path(PAGE).read_text(encoding="utf-8")
+    section = page.split("\n## Start each process by hand\n")[1].split("\n#")[0]
     section = re.sub(r"\b8\d0\d\b", lambda port: str(cluster.ports[int(port[0])]), section)
     section = re.sub(r"build/(paxos|lab) ", lambda name: program(name[1]) + " ", section)
     lists = dict(re.findall(r"^export (\w+)=(.*)", section, re.M))
@@ -196,7 +196,7 @@ def follow_recipe(cluster, kills):
     return subprocess.run(compare, capture_output=True, text=True, timeout=LIMIT, **shell)
 
 
-def test_the_recipe_of_the_readme_gets_a_verdict_twice_and_after_a_kill():
+def test_the_recipe_gets_a_verdict_twice_and_after_a_kill():
     with Cluster() as cluster:
         cluster.held += hold_ports(1)
         cluster.ports[8002] = cluster.held[-1].getsockname()[1]
