@@ -71,7 +71,10 @@ NO_ANSWER = "no answer"  # from a client; on a volume, a follower has no link th
 
 CLOSED_FIRST = Excuse(MACHINES, "the other machines cannot use the system", LOST_LINK, others, others)
 CLOSED_LEARNER = Excuse(
-    PAXOS_FAILURES, "drops the connections to an acceptor, learner", '"disconnect","peer":"learner', stale=itself
+    PAXOS_FAILURES,
+    "drops the connections to an acceptor, learner",
+    '"disconnect","peer":"learner',
+    stale=itself,
 )
 CLOSED_SERVER = Excuse(CHAT, "| A firewall blocks a server's port. |", "open TCP port 556")
 MOVED_FIRST = Excuse(MACHINES, "| a broker, or most of the acceptors |", LOST_LINK, every, every)
@@ -98,7 +101,9 @@ LOST_MAJORITY = Excuse(
 FOREIGN_LEADER = Excuse(
     RECOVERY, "with the folder of another group | It exits", "another group.*afresh", every, itself
 )
-FOREIGN_MEMBER = Excuse(PAXOS_FAILURES, "A member starts with another cluster's data", "another cluster.*afresh", stale=itself)
+FOREIGN_MEMBER = Excuse(
+    PAXOS_FAILURES, "A member starts with another cluster's data", "another cluster.*afresh", stale=itself
+)
 FOREIGN_SERVER = Excuse(CHAT, "| A server has another chat's data. |", "another chat.*afresh", stale=itself)
 FOREIGN_VOLUME = Excuse(CHAT, "wait for that volume", "another volume", stale=itself)
 

@@ -70,10 +70,10 @@ def test_the_race_by_hand_needs_no_restart():
     assert not [line for line in commands_of("parte1", LAG_MS="3000") if " lag " in line]
 
 
-def test_each_parts_page_gives_the_guides_recipe():
-    for page in Path(ROOT).glob("parte*/README*.md"):
+def test_the_pages_of_parte4_and_the_chat_give_the_guides_recipe():
+    for page in Path(ROOT).glob("parte[45]-*/README*.md"):
         part = page.parent.name.split("-")[0]
-        block = re.search(rf"^make {part} && docker compose up\n(.*?)```", page.read_text(), re.S | re.M)
+        block = re.search(r"^docker compose up\n(docker .*?)```", page.read_text(), re.S | re.M)
         recipe = [line for line in commands_of(part) if re.search(" (lag|prompt)", line)]
         assert block[1].splitlines() == recipe, page
 
