@@ -33,7 +33,7 @@ void proposer_sessions_ask(struct proposer_process *proposer)
     if (learners->count > 0) {
         ask(proposer, learners->others);
     } else { /* without LEARNERS, the leader can only compare with the sessions that it has */
-        outcomes_copied(outcomes, UINT64_MAX, outcomes->sessions.noted);
+        outcomes_copied(outcomes, outcomes->decided.forgotten, outcomes->sessions.noted);
     }
 }
 
