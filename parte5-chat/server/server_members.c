@@ -116,7 +116,7 @@ static void add_loading_peers(const struct server *server, struct buffer *names)
 static const char *reason_to_wait(const struct server *server)
 {
     if (replication_lacks_majority(&server->replication)) {
-        return CHAT_NO_MAJORITY;
+        return N_("writes must wait until a majority of the servers is available");
     }
     if (server->replication.awaited & ~server->replication.as_candidate.answered) {
         return N_("the link to the broker or to a peer was lost, so this server may be the isolated one");

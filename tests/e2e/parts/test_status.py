@@ -100,8 +100,8 @@ TABLE = [
     Row(
         "majority",
         GONE,
-        "server2",
-        {LEADER: ("the backup server2 is silent", "*writes must wait for a majority", "server2 answers")},
+        LEADER,
+        {"server*": ("the primary, {}, is silent: *", "*must wait until a majority*", "follows *|accepts *")},
     ),
     Row("bully", GONE, "server2", {LEADER: ("the backup server2 is silent", "server2 answers")}),
     Row(
