@@ -3,6 +3,7 @@
 #include "common/base/uuid.h"
 #include "common/log/log_screen.h"
 #include "common/memory.h"
+#include "common/message.h"
 #include "common/system/clock.h"
 #include "lab/logs/log_pairs.h"
 
@@ -13,6 +14,8 @@
 #define DAY_US     (INT64_C(86400) * 1000000)
 #define DATE_SHAPE "0000-00-00T"
 #define ZONE_SHAPE "+00:00"
+
+#define COMMAND_EVENTS "submit send receive hold discard deliver invoke complete"
 
 /* ---- finding the line ---- */
 
@@ -166,11 +169,9 @@ static bool convert_command(struct buffer *json, struct text *rest)
     return add_piece(json, "sender_id", word) && text_skip(rest, ":") && convert_id(json, rest);
 }
 
-/* Converts all that follows the node. Sets `*has_command` if the line has a whole command. */
-static bool convert_event(struct buffer *json, struct text rest, bool *has_command)
+/* Converts the event, and all that follows it. Sets `*has_command` if the line has a whole command. */
+static bool convert_event(struct buffer *json, struct text event, struct text rest, bool *has_command)
 {
-    struct text event = text_take(&rest, ' ');
-
     add_piece(json, "event", event);
     rest = text_trim(rest);
     if (rest.length == 0 && text_is_one_of(event, "send deliver recover")) {
@@ -258,10 +259,17 @@ static struct screen_node *find_node(const struct screen_lines *screen, struct t
     return NULL;
 }
 
-/* True for the first line of a process of Ordem. */
-static bool is_own_start(const struct log_record *record)
+/* True for a line that only Ordem prints. A sentence of another program, such as "INFO received message
+ * id:UUID", also parses as a node, an event and a command. `event` is the word as the line spells it. */
+static bool is_own_line(const struct log_record *record, struct text event, bool has_command)
 {
-    return text_is(record->event, "start") && has_shape(record->ts, DATE_SHAPE) &&
+    enum command_type type;
+
+    if (has_command) {
+        return text_is_one_of(event, COMMAND_EVENTS) &&
+               (command_type_find(record->command_type, &type) || record->seq != LOG_RECORD_NO_NUMBER);
+    }
+    return text_is(event, "start") && has_shape(record->ts, DATE_SHAPE) &&
            (record->part.bytes != NULL || record->role.bytes != NULL);
 }
 
@@ -276,7 +284,8 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
     add_piece(&reader->json, "ts", text_take(&own, ' '));
     struct text name = text_take(&own, ' ');
     add_piece(&reader->json, "node", name);
-    bool is_valid = convert_event(&reader->json, own, &has_command);
+    struct text event = text_take(&own, ' ');
+    bool is_valid = convert_event(&reader->json, event, own, &has_command);
     buffer_add_char(&reader->json, '}');
     is_valid = is_valid && json_object_read(&reader->object, buffer_text(&reader->json), NULL) == 0 &&
                log_record_fill(reader, (struct text){0}, record) == LOG_LINE_RECORD &&
@@ -286,7 +295,7 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
     if (is_doubtful && !(is_valid && has_command && node != NULL)) {
         return LOG_LINE_FOREIGN;
     }
-    if (node == NULL && !(is_valid && (has_command || is_own_start(record)))) {
+    if (node == NULL && !(is_valid && is_own_line(record, event, has_command))) {
         screen->needs_second_pass = true;
         return LOG_LINE_FOREIGN;
     }

@@ -351,6 +351,36 @@ static void an_omitted_epoch_never_hides_an_older_one(void **state)
     run_end(&run);
 }
 
+static enum log_line_kind read_alone(const char *line)
+{
+    struct log_line_reader reader = {0};
+    struct log_record record;
+    enum log_line_kind kind = log_line_read(&reader, text_of(line), &record);
+
+    log_line_reader_free(&reader);
+    return kind;
+}
+
+/* A student's program prints such lines between its JSON lines. They must not add a node named INFO. */
+static void a_sentence_of_another_program_is_not_a_screens_line(void **state)
+{
+    static const char *const sentences[] = {
+        "10:00:04.124 INFO received message id:9e3779b9-7f4a-4c15-b39c-c0605cedc834",
+        "10:00:04.124 INFO received SET x=1 node1:9e3779b9",
+        "10:00:04.124 INFO stored entry key:\"x\"",
+        "10:00:04.124 INFO deliver message id:9e3779b9",
+        "2026-12-01T10:00:04.124-03:00 INFO started role=leader",
+    };
+    (void)state;
+
+    for (size_t i = 0; i < COUNT_OF(sentences); i++) {
+        assert_int_equal(read_alone(sentences[i]), LOG_LINE_FOREIGN);
+    }
+    assert_int_equal(read_alone("10:00:04.124 ana deliver SET x=1 node1:9e3779b9"), LOG_LINE_RECORD);
+    assert_int_equal(read_alone("10:00:04.124 s1 deliver #3 epoch=1 login ana:9e3779b9"), LOG_LINE_RECORD);
+    assert_int_equal(read_alone("2026-12-01T10:00:04.124-03:00 ana start role=leader"), LOG_LINE_RECORD);
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -373,6 +403,7 @@ int main(void)
                                  cmocka_unit_test(lines_that_are_cut_never_get_the_opposite_verdict),
                                  cmocka_unit_test(a_cut_number_of_a_copy_is_not_a_gap),
                                  cmocka_unit_test(two_commands_with_one_short_id_get_no_verdict),
-                                 cmocka_unit_test(an_omitted_epoch_never_hides_an_older_one)};
+                                 cmocka_unit_test(an_omitted_epoch_never_hides_an_older_one),
+                                 cmocka_unit_test(a_sentence_of_another_program_is_not_a_screens_line)};
     return unit_run(tests, COUNT_OF(tests), set_up, tear_down);
 }
