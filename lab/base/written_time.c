@@ -184,6 +184,9 @@ static bool place_numbers(const struct reader *reader)
         set_date(time, is_year_first ? first : second, time->month, is_year_first ? second : first);
         return time->day > 0 && reader->count <= 2;
     }
+    if (is_year_first && reader->count == 1) {
+        return true; /* glog writes 1226 for 26 December; the time of day still orders its lines */
+    }
     if (is_year_first) {
         set_date(time, first, second, third);
     } else if (second > 12) {
