@@ -119,6 +119,15 @@ def test_all_sources_get_an_edited_header():
         assert status == 0, (out, errors)
 
 
+def test_a_header_of_the_users_own_causes_no_message():
+    with scratch_folder() as folder:
+        rules = copy_rules("HEAD", "parte1", folder)
+        (rules / "mine.h").write_text("/* more than a pipe holds */\n" * 5000)
+        append(rules / "order.c", '#include "mine.h"\n')
+        status, out, errors = play(rules, "parte1")
+        assert status == 0 and "sed:" not in errors, (out, errors)
+
+
 def test_the_lab_names_only_the_edited_file_if_the_rules_do_not_compile():
     with scratch_folder() as folder:
         rules = copy_rules("0b03488a", "paxos", folder)
