@@ -17,6 +17,9 @@ for header in common/base/*.h common/json/*.h common/log/*.h common/system/*.h; 
     echo "s,\"common/${header##*/}\",\"$header\","
 done | sed -i -f - "$file"
 
+# Up to 1.16.0, log_text had a second name for ids.
+edit 's/\blog_id\b/log_text/g'
+
 case $place in
 paxos/rules/sessions.c)
     # Up to 1.6.0, the table had no room for digests, so today's functions for them cannot work on it.
