@@ -74,7 +74,8 @@ def test_the_image_of_a_part_gets_its_sources_and_those_of_no_other_part():
     with scratch_folder() as folder:
         subprocess.run(["sh", "tools/sort-sources", folder, "paxos"], cwd=ROOT, check=True)
         assert make_variable("group_sources") - sorted_files(folder, "shared") == set()
-        assert sources_in("parte*", "paxos") & sorted_files(folder, "*/") == sources_in("paxos")
+        full_program = sources_in("paxos") - sources_in("paxos/short")  # the short one has its own image
+        assert sources_in("parte*", "paxos") & sorted_files(folder, "*/") == full_program
 
 
 # No sanitizer: these tests compare lists of files.
