@@ -21,6 +21,10 @@ done | sed -i -f - "$file"
 edit 's/\blog_id\b/log_text/g'
 
 case $place in
+parte4-leader/main.c)
+    # Up to 1.16.0, event_clash took no reason.
+    edit 's/\bevent_clash\([^,]*, \w+,$/& "rule",/'
+    ;;
 paxos/rules/sessions.c)
     # Up to 1.6.0, the table had no room for digests, so today's functions for them cannot work on it.
     grep -q sessions_get_digest "$file" || cat >>"$file" <<'END'
