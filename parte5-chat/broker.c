@@ -374,11 +374,15 @@ static void on_leave(struct chat_process *process)
 
 int broker_main(void)
 {
-    static struct chat_broker broker = {.process = {.role = "broker", .on_tick = on_tick, .on_leave = on_leave},
+    static struct chat_broker broker = {.process = {.role = "broker",
+                                                    .on_tick = on_tick,
+                                                    .on_leave = on_leave},
                                         .clients = {.on_message = on_request, .on_malformed = on_request},
                                         .servers = {.on_message = on_answer},
                                         .awaits_first_answer = true};
-    const struct zmq_options clients = {.type = ZMQ_ROUTER, .frame_max = CLIENT_FRAME_MAX, .linger_ms = PROCESS_LINGER_MS};
+    const struct zmq_options clients = {.type = ZMQ_ROUTER,
+                                        .frame_max = CLIENT_FRAME_MAX,
+                                        .linger_ms = PROCESS_LINGER_MS};
     const struct zmq_options servers = {.type = ZMQ_DEALER,
                                         .linger_ms = PROCESS_LINGER_MS,
                                         .heartbeat_ms = HEARTBEAT_MS,

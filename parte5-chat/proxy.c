@@ -6,8 +6,8 @@
  * The proxy subscribes to everything. It does not forward the clients' subscriptions, because they could fill
  * the servers' memory. libzmq keeps them at the proxy, without a limit, while the client is connected.
  *
- * A slow subscriber may lose publications once more than ZMQ_HIGH_WATER of them are queued for it. Other subscribers are
- * not affected. Our client fetches the missed messages from the history (rules/reader.c).
+ * A slow subscriber may lose publications once more than ZMQ_HIGH_WATER of them are queued for it. Other
+ * subscribers are not affected. Our client fetches the missed messages from the history (rules/reader.c).
  *
  * The proxy also remembers the id of a shared volume, for servers that start (server/server_volume.c). */
 #include "common/base/container_of.h"

@@ -100,7 +100,7 @@ struct scene {
 
     const struct part_plan *plan; /* NULL for an exercise */
     unsigned members[MEMBER_KINDS];
-    const char *quorum; /* the chat's QUORUM */
+    const char *quorum;             /* the chat's QUORUM */
     char rule[1024], replaces[128]; /* a student's file or folder, and the source that the file replaces */
 
     char exercise[1024];            /* a name, or a folder */

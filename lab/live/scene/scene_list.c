@@ -64,8 +64,9 @@ static bool add_part(struct scene_list *list, const struct part_plan *plan)
     if (part_is_chat(plan)) {
         buffer_add_format(&text, "quorum %s\n", run_options_default(plan->name).quorum);
         buffer_add_string(
-            &text, "step W posts a message. H holds the copies. | W publica uma mensagem. H retém as cópias.\n"
-                   "ana login\nbob login\nana create room\n");
+            &text,
+            "step W posts a message. H holds the copies. | W publica uma mensagem. H retém as cópias.\n"
+            "ana login\nbob login\nana create room\n");
     } else if (part_is_paxos(plan)) {
         buffer_add_string(&text,
                           "step W writes a value. T lets a proposer time out and ask for promises. | "

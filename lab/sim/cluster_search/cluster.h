@@ -102,8 +102,8 @@ struct cluster_engine {
     unsigned runs[CLUSTER_STAGES];
     unsigned scripted_stages;  /* runs of the stages below this one have steps; `lab live` can play stage 0 */
     unsigned scene_properties; /* a bit for each violation that a scene can show */
-    const char *scene_head; /* the lines of a scene that choose the part and its settings */
-    const char *legend; /* explains the notation of traces, in English; may be NULL */
+    const char *scene_head;    /* the lines of a scene that choose the part and its settings */
+    const char *legend;        /* explains the notation of traces, in English; may be NULL */
 };
 
 /* Ends the search without a verdict, because the engine cannot make this run. The rule is not at fault. */

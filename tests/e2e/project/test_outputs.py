@@ -22,7 +22,7 @@ STEP = re.compile(
 )
 
 EXCERPT = "…\n"  # an output that begins so shows only the failing run
-PAGES_WITH_NEW_CODE = ("extending", "node", "tasks")  # they show C that the reader adds
+PAGES_WITH_NEW_CODE = ("extending", "node", "writing-short")  # they show C that the reader adds
 LANGUAGES = {"": "C.UTF-8", ".pt-BR": "pt_BR.UTF-8"}
 
 

@@ -12,7 +12,7 @@ import sys
 import zipfile
 from pathlib import Path
 
-from ordem import LIMIT, ROOT, program, scratch_folder, wait_until
+from ordem import ROOT, program, scratch_folder, wait_until
 from ports import reserved_port
 from released import lab_in, saved
 from tap import main
