@@ -18,7 +18,7 @@ bool ids_is_reused(const struct recent *table, const struct message *command)
 
 struct uuid ids_key(const struct recent *table, const struct message *command)
 {
-    struct uuid key;
+    struct uuid key = {0};
     uint8_t bytes[16];
 
     if (!ids_is_reused(table, command)) {

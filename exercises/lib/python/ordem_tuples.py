@@ -1,4 +1,4 @@
-"""Tuples that have travelled. A solution may use one as a tuple, or as the list that plain JSON makes of it."""
+"""Tuples that have travelled. A solution may use one as a tuple, or as the list that JSON makes of it."""
 
 from __future__ import annotations
 

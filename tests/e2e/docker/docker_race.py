@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`docker compose up` ends with the lesson of each full program, at 80 x 24, also on the data of earlier starts.
+"""`docker compose up` ends with the lesson of each full program, at 80 x 24, at every start.
 
 Prints TAP. `make test-docker` runs it. FOLDERS=parte1,paxos selects folders, and STARTS=2 fewer starts.
 It is skipped without Docker and Compose v2.

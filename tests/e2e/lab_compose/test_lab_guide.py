@@ -176,7 +176,7 @@ def test_the_last_command_shows_the_steps_alone():
 
 def test_each_write_by_curl_has_its_own_id():
     (command,) = [line for line in commands_of("paxos") if line.startswith("curl ")]
-    for page in "README.md", "README.pt-BR.md":
+    for page in "reference.md", "reference.pt-BR.md":
         assert command in (Path(ROOT) / "paxos" / page).read_text()
     script = f'RANDOM=1; date() {{ echo 7; }}; curl() {{ echo "$4"; }}; {command}; {command}'
     first, second = map(json.loads, subprocess.check_output(["bash", "-c", script]).splitlines())

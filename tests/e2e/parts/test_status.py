@@ -101,7 +101,13 @@ TABLE = [
         "majority",
         GONE,
         LEADER,
-        {"server*": ("the primary, {}, is silent: *", "*must wait until a majority*", "follows *|accepts *")},
+        {
+            "server*": (
+                "the primary, {}, is silent: *",
+                "*must wait until a majority*",
+                "follows *|*writes now",
+            )
+        },
     ),
     Row("bully", GONE, "server2", {LEADER: ("the backup server2 is silent", "server2 answers")}),
     Row(
