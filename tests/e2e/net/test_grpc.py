@@ -686,8 +686,11 @@ def outlive_servers(port):
 
 def has_connection(server):
     """Returns true if the server has an established connection."""
-    with open(f"/proc/{server.process.pid}/net/tcp6", encoding="ascii") as file:
-        return any(f":{server.port:04X} " in line and " 01 " in line for line in file)
+    for table in "tcp", "tcp6":
+        with open(f"/proc/{server.process.pid}/net/{table}", encoding="ascii") as file:
+            if any(f":{server.port:04X} " in line and " 01 " in line for line in file):
+                return True
+    return False
 
 
 def test_a_temporarily_refused_command_is_sent_again_with_the_same_id():
