@@ -72,7 +72,9 @@ class ShortProject:
         return re.sub(" {2,}", "  ", "\n".join(lines)).split("\n\n")[-1].lstrip()
 
     def wrapped_lines(self):
-        return [line for line in PREFIXED.findall(self.up.output()) if len(line) > 80]
+        """The line `send` has a whole UUID, and `start` the date, so these two may take two rows."""
+        lines = [line for line in PREFIXED.findall(self.up.output()) if len(line) > 80]
+        return [line for line in lines if not re.search(r"\| \S+ \S+ (send|start) ", line)]
 
     def post(self, client, text):
         """Attaches to a client, posts the text, and detaches. True if the client has delivered it."""
