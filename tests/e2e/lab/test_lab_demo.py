@@ -180,9 +180,8 @@ def long_a_cross_for_survival_leads_to_the_kill_and_its_cost():
     cells = [row["cells"][name] for row in demonstrate().values() for name in SURVIVAL]
     browser = shared_browser()
     browser.open(f"{folder()}/demo/report.html", width=1280, height=800)
-    click = (
-        "[...document.querySelectorAll('.matrix button.cell')].find((b) => b.title === arguments[0]).click()"
-    )
+    click = """const buttons = [...document.querySelectorAll(".matrix button.cell")];
+        buttons.filter((button) => button.title === arguments[0])[arguments[1]].click()"""
     read_story = "return document.querySelector('.story').textContent"
 
     crosses = [cell for cell in cells if cell["outcome"] == "violated"]
@@ -190,10 +189,11 @@ def long_a_cross_for_survival_leads_to_the_kill_and_its_cost():
     for number, cell in enumerate(crosses):
         story, run = cell["counterexample"]["story"], os.path.basename(cell["counterexample"]["run"])
         assert re.search("was killed.*(\\d ms|The result: |lacks an acknowledged)", story), story
-        browser.run(click, story)
+        same_before = [each for each in crosses[:number] if each["counterexample"]["story"] == story]
+        browser.run(click, story, len(same_before))  # two parts may lose the same command
+        wait_until(lambda: browser.run("return window.ordem.runs[0]?.name") == run, run)
         wait_until(lambda: story in browser.run(read_story), lambda: browser.run(read_story))
         wait_until(lambda: browser.run("return window.ordem.runs[0].drawn.highlighted") > 0, "a ring")
-        assert browser.run("return window.ordem.runs[0].name") == run
         browser.picture(f"survival-{number}", whole=False)
     assert browser.errors() == []
 
