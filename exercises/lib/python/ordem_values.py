@@ -116,7 +116,7 @@ def _key_text(key: Any) -> str:
 
 
 def _wrap(value: Any) -> Any:
-    kind: type = tuple if type(value) is Tuple else type(value)
+    kind: Any = tuple if type(value) is Tuple else type(value)
     name = kind.__name__
     if kind is str or kind is int or kind is bool or value is None:
         return value
