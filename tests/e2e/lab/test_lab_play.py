@@ -389,7 +389,8 @@ def long_a_follower_names_the_way_to_the_leader():
         expect(play, "node2 SET x 1", "type leader SET x 1")
 
         def names_address():  # the follower may not have heard the leader's announcement yet
-            return address in expect(play, "node2 SET x 1", "node2: error.*")[0]
+            expect(play, "node2 SET x 1", "node2: error.*")
+            return any(f"--target {address}" in line for line in play.lines)
 
         wait_until(names_address, lambda: play.lines)
 

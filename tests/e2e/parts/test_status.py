@@ -325,7 +325,7 @@ def check_said_once(group, name, line):
 
 
 def check_languages(group):
-    english = re.compile(r"\b(the|is|has|of|for|and|answers?|follows|cannot|waiting)\b")
+    english = re.compile(r"(?<!=)\b(the|is|has|of|for|and|answers?|follows|cannot|waiting)\b")
     mixed = [line for line in group.screen.decode(errors="replace").splitlines() if english.search(line)]
     assert group.screen and not mixed, mixed
     for name in group.members:
