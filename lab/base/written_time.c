@@ -181,7 +181,8 @@ static bool place_numbers(const struct reader *reader)
     bool is_year_first = first > 31;
 
     if (time->month > 0) {
-        set_date(time, is_year_first ? first : second, time->month, is_year_first ? second : first);
+        time->year = is_year_first ? first : second;
+        time->day = is_year_first ? second : first;
         return time->day > 0 && reader->count <= 2;
     }
     if (is_year_first && reader->count == 1) {
