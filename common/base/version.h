@@ -1,4 +1,5 @@
-/* The version of Ordem, for --version and the Debian package. CONTRIBUTING.md lists the releases. */
+/* The version of Ordem, for --version and the Debian package.
+ * tests/released/versions.txt lists the releases. */
 #ifndef ORDEM_VERSION_H
 #define ORDEM_VERSION_H
 

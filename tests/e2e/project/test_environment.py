@@ -124,8 +124,7 @@ def test_make_recompiles_for_another_compiler_and_counts_files():
 
 
 def test_every_program_prints_the_version_of_the_pages():
-    contributing = pathlib.Path(ROOT, "CONTRIBUTING.md").read_text()
-    version = re.search(r"^\| ([\d.]+) \| this tree", contributing, re.M)[1]
+    version = pathlib.Path(ROOT, "tests/released/versions.txt").read_text().splitlines()[-1].split()[0]
     assert f"This is version {version};" in pathlib.Path(ROOT, "docs/upgrading.md").read_text()
     for name in ("parte1", "parte2", "parte3", "parte4", "parte5", "paxos", "lab"):
         printed = subprocess.check_output([program(name), "--version"], text=True, timeout=LIMIT)
