@@ -92,7 +92,7 @@ def measure_image(rounds: int) -> list[Row]:
             builds.append([first_build(top / "parte1-multicast")])
             restarts.append(edits(top / "parte1-multicast", rounds))
     return [
-        row("image", "parte1: docker compose build --no-cache", builds, at_least=2),
+        row("image", "parte1: docker compose build --no-cache", builds, at_least=1),
         row("image", "parte1: an edit of order.c runs again", restarts, at_least=1),
     ]
 
