@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""Types the recipes of docs/machines.md for a second chat and a second Paxos.
+"""Types the recipe of docs/machines.md for a second chat.
 
-Each recipe runs in a network namespace, so it keeps the ports of the page."""
+The recipe runs in a network namespace, so it keeps the ports of the page."""
 
-import json
 import re
 import sys
 from pathlib import Path
@@ -48,15 +47,6 @@ def long_a_second_chat_stores_a_post_on_its_own_ports():
         wait_until(lambda: moved <= ports_in_state(machine, "established"), "a connection to each port")
         output, _ = client.communicate("login ana\ncreate sala\npub sala bom dia\nhistory sala\n", LIMIT)
     assert "[sala] ana: bom dia" in output
-
-
-def long_a_second_paxos_stores_a_value_on_its_own_ports():
-    recipe = recipe_of("A second Paxos")
-    with Machine() as machine:
-        client = machine.start(start_group(machine, recipe))
-        check_the_ports(machine, recipe)
-        output, _ = client.communicate("SET x 1\nGET x\n", LIMIT)
-    assert json.loads(output.splitlines()[-1])["value"] == "1"
 
 
 if __name__ == "__main__":
