@@ -2,16 +2,21 @@
 
 #include "common/config.h"
 #include "common/log/group_folder.h"
+#include "common/memory.h"
 #include "common/system/file.h"
 #include "lab/compose/group_log.h"
 #include "lab/plan/run_programs.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define MEMBERS_FILE "members"
 #define SOURCES_FILE "sources"
 #define FILE_MAX     (1024 * 1024) /* bytes of a list, or of a source */
+
+/* The file of members has one name on each line. A short program also accepts spaces in its MEMBERS. */
+#define SEPARATORS ", \n"
 
 int manifest_write(const char *folder, const struct arguments *members, struct error *error)
 {
@@ -35,12 +40,16 @@ int manifest_write(const char *folder, const struct arguments *members, struct e
     return 0;
 }
 
-static void add_names(struct arguments *names, struct text list, char separator)
+static void add_names(struct arguments *names, struct text list)
 {
-    while (list.length > 0) {
-        struct text name = text_take(&list, separator);
-        arguments_add(names, LIST_OF(STRING_OF("%.*s", (int)name.length, name.bytes)));
+    char *copy = memory_copy_text(list.bytes, list.length);
+    char *rest;
+
+    for (char *name = strtok_r(copy, SEPARATORS, &rest); name != NULL;
+         name = strtok_r(NULL, SEPARATORS, &rest)) {
+        arguments_add(names, LIST_OF(name));
     }
+    free(copy);
 }
 
 void manifest_read_members(const char *folder, struct arguments *members)
@@ -48,7 +57,7 @@ void manifest_read_members(const char *folder, struct arguments *members)
     struct buffer names = {0};
 
     file_read(PATH_OF("%s/" MEMBERS_FILE, folder), FILE_MAX, &names);
-    add_names(members, buffer_text(&names), '\n');
+    add_names(members, buffer_text(&names));
     buffer_free(&names);
 }
 
@@ -76,7 +85,7 @@ void manifest_read_nodes(const char *folder, struct arguments *nodes)
 
     group_list_running(folder, &running);
     for (size_t i = 0; i < running.count && nodes->count == 0; i++) {
-        add_names(nodes, read_variable(folder, running.items[i], "MEMBERS", &content), ',');
+        add_names(nodes, read_variable(folder, running.items[i], "MEMBERS", &content));
     }
     buffer_free(&content);
     arguments_free(&running);

@@ -63,6 +63,14 @@ def test_the_guide_types_the_race_once_and_shows_its_result():
         assert sent == [("node1", "x", "1"), ("node1", "y", "3"), ("node2", "x", "2")]
 
 
+def test_the_guide_reads_members_with_spaces_as_a_short_program_does():
+    with Folder() as folder, Guide(folder, "parte1", "--short", RACE="no") as guide:
+        guide.start(*NODES, members=["node1", " node2 node3", ""])
+        listed = folder.path / "members"
+        wait_until(lambda: listed.exists() and listed.read_text(), "the guide's list of members")
+        assert listed.read_text().splitlines() == NODES
+
+
 def test_a_crash_names_the_node_and_the_command_that_shows_the_line():
     for language in "C.UTF-8", "pt_BR.UTF-8":
         for crash in signal.SIGSEGV, signal.SIGABRT, signal.SIGFPE:
