@@ -292,7 +292,7 @@ class Student:
         readme = (ROOT / page).read_text()
         for kind, block, _ in BLOCK_OR_SPAN.findall(readme):
             if kind == "python":
-                self.change_folder(self.clone)  # "as `mutex.py` in the top folder, and try it there"
+                self.change_folder(self.clone)  # "as `mutex.py` in the repository root, and try it there"
                 self.save(self.folder / "mutex.py", block)
             elif kind == "sh" and block != "make demo\nmake test\n":  # docker_lab.py runs the demo
                 assert "build/lab" not in block or re.search(f"`{lab}` (for|in place of) `build/lab`", readme)

@@ -105,7 +105,7 @@ def long_the_tutorial_leads_to_the_mistake_and_to_a_pass():
         page.wait_for("idle")
         assert page.text("#tutorial .outcome b") == page.text("#verdict h2")
         assert page.texts("#tabs [aria-selected=true]") == ["Tutorial"]
-        assert not re.search("build/|top folder", page.text("#tutorial"))
+        assert not re.search("build/|repository root", page.text("#tutorial"))
         page.press("#tutorial .outcome button")
 
     follow_attempt(0)
