@@ -26,13 +26,13 @@ struct uuid logged_write_digest(uint64_t first, uint64_t second);
 bool line_is_about_write(const struct log_record *line);
 
 /* The id also covers the key and the value, because an edited rule may change them on the way. */
-struct uuid write_id_of(const struct log_record *line);
+struct uuid logged_write_id_of(const struct log_record *line);
 
-struct uuid write_form_of(const struct log_record *line);
+struct uuid logged_write_form_of(const struct log_record *line);
 
 /* Leaves the rank at 0. */
 struct logged_write logged_write_of(const struct log_record *line);
 
-bool write_has_form_of(const struct logged_write *one, const struct logged_write *other);
+bool logged_write_has_form_of(const struct logged_write *one, const struct logged_write *other);
 
 #endif

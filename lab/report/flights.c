@@ -250,7 +250,7 @@ void flights_follow_all(struct flights *flights)
         enum traffic_type type = flights->traffic->events[at].type;
         if (type == TRAFFIC_HOLD) {
             follow_hold(flights, at);
-        } else if (moves_message(type)) {
+        } else if (traffic_moves_message(type)) {
             follow_message(flights, at);
         } else if (type == TRAFFIC_KILL) {
             follow_kill(flights, at);

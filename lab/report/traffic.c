@@ -185,7 +185,7 @@ static void read_line(struct traffic *traffic, cJSON *line)
     event.is_going = logged_is(line, "direction", "going");
     event.is_answer = logged_is(line, "direction", "coming");
     event.held_as = logged_number(line, "number");
-    APPEND(event.node, logged_string(line, is_intervention(event.type) ? "target" : "node"));
+    APPEND(event.node, logged_string(line, traffic_is_intervention(event.type) ? "target" : "node"));
     APPEND(event.peer, logged_string(line, "peer"));
     if (event.type == TRAFFIC_CUT) {
         APPEND(event.message.text, logged_string(line, "target"));
@@ -444,7 +444,7 @@ static void add_processes(const struct flights *flights, struct diagram *diagram
     }
     for (size_t at = 0; at < flights->traffic->count; at++) {
         const struct traffic_event *event = &flights->traffic->events[at];
-        if (marks_process(event->type)) {
+        if (traffic_marks_process(event->type)) {
             diagram_add_process_sorted(diagram, event->node);
         }
     }

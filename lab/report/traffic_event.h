@@ -40,19 +40,19 @@ _Static_assert(TRAFFIC_HOLD + 1 == TRAFFIC_RELEASE && TRAFFIC_ARRIVAL + 1 == TRA
                    TRAFFIC_STEP_DOWN + 1 == TRAFFIC_KILL && TRAFFIC_RESTART + 1 == TRAFFIC_CUT,
                "a new type at the edge of a range needs a change of these functions");
 
-static inline bool is_intervention(enum traffic_type type)
+static inline bool traffic_is_intervention(enum traffic_type type)
 {
     return type >= TRAFFIC_KILL;
 }
 
 /* True if the event says what became of a message after it was sent or held. */
-static inline bool moves_message(enum traffic_type type)
+static inline bool traffic_moves_message(enum traffic_type type)
 {
     return type >= TRAFFIC_RELEASE && type <= TRAFFIC_ARRIVAL;
 }
 
 /* True if the event is a mark on the line of its `node`: an event of a process, a kill or a restart. */
-static inline bool marks_process(enum traffic_type type)
+static inline bool traffic_marks_process(enum traffic_type type)
 {
     return type >= TRAFFIC_DELIVER && type <= TRAFFIC_RESTART;
 }
