@@ -14,7 +14,8 @@
 
 #include <stdlib.h>
 
-#define SETTINGS_FILE ".ordem/handout.txt"
+#define SETTINGS_FILE    ".ordem/handout.txt"
+#define HANDOUT_VARIABLE "ORDEM_HANDOUT"
 
 /* The strings belong to symbols, and are NULL for a missing line. */
 struct handout {
@@ -53,14 +54,14 @@ static bool read_settings(struct handout *handout, const char *folder)
     return handout->task != NULL && system_resolve(folder, handout->folder);
 }
 
-/* lab.exe lies at the top of its handout. The script ./lab names the handout's .ordem/exercises instead. */
+/* lab.exe lies at the top of its handout. The script ./lab names that folder in a variable instead. */
 static bool find_handout(struct handout *handout)
 {
-    const char *exercises = getenv(EXERCISES_VARIABLE);
+    const char *named = getenv(HANDOUT_VARIABLE);
     char program[PATH_MAX];
 
     return (system_program_path(program) && read_settings(handout, FOLDER_OF(program))) ||
-           (exercises != NULL && read_settings(handout, PATH_OF("%s/../..", exercises)));
+           (named != NULL && read_settings(handout, named));
 }
 
 static void set_variables(const struct handout *handout)

@@ -16,14 +16,15 @@ struct right_line {
     struct text files;
 };
 
-/* A built-in exercise keeps its test solutions in the repository's tests. A teacher's exercise keeps them in
- * its own folder. */
+/* The repository keeps the solutions of its exercises among its tests. Any other exercise has them in its own
+ * folder, or has none, as in an installation or a handout. */
 static const char *folder_of(const struct exercise *exercise)
 {
-    const char *in_tests = PATH_OF("%s/../course/tests/exercises/%s", exercise->home, exercise->name);
-    bool is_built_in = path_is_below(exercise->folder, exercise->home) && path_exists(in_tests);
+    const char *root = FOLDER_OF(exercise->home);
+    const char *in_tests = PATH_OF("%s/course/tests/exercises/%s", root, exercise->name);
+    bool is_in_repository = path_is_below(exercise->folder, exercise->home) && path_exists(in_tests);
 
-    return is_built_in ? symbol_of_string(in_tests)->string : exercise->folder;
+    return is_in_repository ? symbol_of_string(in_tests)->string : exercise->folder;
 }
 
 static bool take_right_line(struct text *list, struct right_line *out)
