@@ -1,4 +1,4 @@
-# What docker-compose.cluster.yml changes in docker-compose.yml.
+# docker-compose.cluster.yml applies these changes to docker-compose.yml.
 
 x-node: &node
   depends_on:

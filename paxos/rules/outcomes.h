@@ -14,7 +14,7 @@ struct outcomes {
     size_t taken;                /* the number of commands taken from the first of those */
 };
 
-/* What the learners do with a decided command. */
+/* Tells whether the learners apply a decided command, or an earlier one with the same name. */
 struct outcome {
     struct session name;
     uint64_t instance;

@@ -137,7 +137,7 @@ static void break_guarantee(struct run *run)
 
 /* ---- saved logs ---- */
 
-/* What happens to the lines on their way into the file. */
+/* Selects the lines that are deleted or cut before they reach the file. */
 struct damage {
     uint64_t deletion_seed; /* deletes one line in eight; 0 for none */
     const char *filter;     /* keeps only the lines with this text; or NULL */

@@ -62,8 +62,8 @@ function drawRequest(state, card) {
 
 const isReplica = (card) => hasRole(card, "node leader follower learner server");
 
-/* What keeps a write from a replica, and the teacher's way on: {reason, label, action}. Returns null if the
- * replica lacks no write, or if a message that the teacher can release may bring it. */
+/* Returns {reason, label, action}: the fault that keeps a write from a replica, and the button that ends it.
+ * Returns null if the replica lacks no write, or if a message that the teacher can release may bring it. */
 function obstacleOf(state, card) {
   const mayHelp = (message) => !isBlocked(message) && (message.card === card || !isReplica(message.card));
   if (!state.settled || !card.behind || messagesOf(state).some(mayHelp)) return null;
