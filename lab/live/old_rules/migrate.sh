@@ -20,7 +20,19 @@ done | sed -i -f - "$file"
 # Up to 1.16.0, log_text had a second name for ids.
 edit 's/\blog_id\b/log_text/g'
 
+# Up to 1.16.0, leader_record_state got no ids. Without them, a leader always keeps a copy of its log.
+edit 's/\b(leader_record_state\(struct node \*\w+)\)/\1, const struct recent *earlier)/
+    s/\b(leader_record_state\(\w+)\)/\1, \&(struct recent){0})/'
+
 case $place in
+*.h)
+    sh "${0%/*}/headers.sh" "$file" "$place"
+    ;;
+parte4-leader/recovery/update_log.c)
+    # Up to 1.16.0, the log did not remember its folder, into which today's update_log_keep writes.
+    grep -q 'log->folder' "$file" ||
+        edit 's/\bjournal_open\(/text_copy(log->folder, sizeof log->folder, text_of(folder)), &/'
+    ;;
 parte4-leader/main.c)
     # Up to 1.16.0, event_clash took no reason.
     edit 's/\bevent_clash\([^,]*, \w+,$/& "rule",/'

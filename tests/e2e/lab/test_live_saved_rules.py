@@ -17,12 +17,15 @@ from tap import main
 STEPS = {
     "parte1": "flow\nnode1 SET x 1\nexpect x = 1 at node2\n",
     "parte3": "flow\nnode1 SET x 1\nexpect x = 1 at node2\n",
+    "parte4": "flow\nleader SET x 1\nexpect x = 1 at node2\nleader SET x 2\nexpect x = 2 at node2\n"
+    "kill leader\nstart leader\nleader SET x 3\nexpect x = 3 at node3\n",
     "parte5": "ana login\nana create sala\nana pub sala oi\nexpect oi at server3\nexpect kept\n",
     "paxos": "flow\nproposer-1 SET x 1\nexpect x = 1 at learner-1\n",
 }
 FOLDERS = {
     "parte1": "parte1-multicast",
     "parte3": "parte3-sequencer",
+    "parte4": "parte4-leader",
     "parte5": "parte5-chat/rules",
     "paxos": "paxos/rules",
 }
@@ -103,6 +106,39 @@ def long_edited_rules_of_paxos_of_versions_1_5_to_1_16_play():
 
 def long_an_edited_file_that_has_moved_to_recovery_plays():
     check_edited("ca4bffcf", "parte3", "catch_up.c", "history.c", AMQP_URL=shared_broker().url)
+
+
+def long_edited_files_of_parte4_of_version_1_16_play():
+    for names in ["leader.c"], ["catch_up.c", "main.c"]:
+        check_edited("ca4bffcf", "parte4", *names, AMQP_URL=shared_broker().url)
+
+
+def long_an_edited_log_of_version_1_16_is_copied_into_the_leaders_folder():
+    """This log stores only the first update, so a follower's state replaces it after the restart."""
+    with scratch_folder() as folder:
+        rules = copy_rules("ca4bffcf", "parte4", folder)
+        source = rules / "update_log.c"
+        source.write_text(source.read_text().replace("NULL && write_", "NULL && update->seq == 1 && write_"))
+        status, out, errors = play(rules, "parte4", AMQP_URL=shared_broker().url)
+        assert status == 0, (out, errors)
+        log = Path(folder, "logs/node1.jsonl").read_text()
+        assert re.search(rf"a copy is in {folder}/\S+/kept-", log), log
+
+
+def long_the_rules_of_version_1_16_play_with_all_headers_edited():
+    for part, source in (
+        ("parte3", "catch_up.c"),
+        ("parte4", "update_log.c"),
+        ("parte5", "replication.c"),
+        ("paxos", "acceptor.c"),
+    ):
+        with scratch_folder() as folder:
+            rules = copy_rules("ca4bffcf", part, folder)
+            for header in rules.glob("*.h"):
+                append(header, "#define EDITED_HEADER\n")
+            append(rules / source, "#ifndef EDITED_HEADER\n#error\n#endif\n")
+            status, out, errors = play(rules, part, AMQP_URL=shared_broker().url)
+            assert status == 0 and "warning" not in errors, (part, out, errors)
 
 
 def test_all_sources_get_an_edited_header():

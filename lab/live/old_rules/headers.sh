@@ -1,0 +1,63 @@
+#!/bin/sh
+# Adds to an edited header of an earlier version what today's sources need from it. migrate.sh uses it.
+#
+#     sh headers.sh FILE PLACE
+#
+# It edits FILE, and copies each addition from PLACE, which is today's header. No line of FILE changes its number.
+set -eu
+export LC_ALL=C
+file=$1 place=$2
+
+# Appends the prototypes, inline functions and macros of these names. They follow the include guard, hence the pragma.
+add_declarations() {
+    for name in "$@"; do
+        if ! grep -qw "$name" "$file"; then
+            printf '\n#pragma once\n' >>"$file"
+            sed -nE "/^static inline .*\\b$name\\(/,/^\\}/p
+                /^\\w.*\\b$name\\(.*;/p
+                /^#define $name /p" "$place" >>"$file"
+        fi
+    done
+}
+
+# add_member STRUCT NAME DECLARATION
+add_member() {
+    struct="/^struct $1 {/,/^};/"
+    if ! sed -n "$struct p" "$file" | grep -E "\\b$2[;,[]" >/dev/null; then
+        sed -i "$struct s/^};/$3; };/" "$file"
+    fi
+}
+
+# Version 2.0.0 has added these.
+case $place in
+parte3-sequencer/node.h)
+    add_declarations catch_up_lacks_commands
+    ;;
+parte4-leader/node.h)
+    add_member node installed_seq 'int64_t installed_seq'
+    add_declarations group_open group_install group_admits
+    ;;
+parte4-leader/recovery/update_log.h)
+    sed -i '1i #include "common/system/path.h"' "$file"
+    add_member update_log group 'int64_t group; char folder[PATH_MAX]'
+    add_declarations update_log_keep
+    ;;
+parte5-chat/rules/change.h)
+    add_member change majority 'bool majority'
+    add_declarations change_writes_same
+    ;;
+parte5-chat/rules/chat.h)
+    add_declarations CHAT_REUSED_ID
+    ;;
+parte5-chat/rules/reader.h)
+    add_member reader_topic has_notice 'bool has_notice'
+    add_declarations reader_hear_notice
+    ;;
+parte5-chat/rules/replication.h)
+    add_member candidate_state has_skipped 'bool has_skipped'
+    add_declarations replication_lacks_majority
+    ;;
+parte5-chat/rules/replication_parts.h)
+    add_declarations needs_last_set replication_needed
+    ;;
+esac
