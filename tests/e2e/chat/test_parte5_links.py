@@ -287,6 +287,27 @@ def test_a_server_exits_only_for_a_chat_that_is_served():
         check_history(client, "ours")
 
 
+def test_two_empty_servers_wait_for_the_third_and_take_its_posts():
+    with Chat() as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        post(client, "old")
+        chat.same_data()
+        for server in chat.servers.values():
+            server.kill()
+        for number in 2, 3:
+            shutil.rmtree(folder_of(chat, number))
+            chat.start_server(number)
+
+        def waits_only_for_server1():
+            return any(event.get("server") == "server1" for event in chat.servers[2].events("elect"))
+
+        wait_until(lambda: waits_only_for_server1() or chat.primary(), "the end of the takeover")
+        assert chat.primary() is None
+        chat.start_server(1)
+        post(client, "new")
+        assert posts_in(chat.same_data()) == ["old", "new"]
+
+
 def test_a_server_joins_by_itself_if_its_other_chat_had_no_writes():
     with Chat(2, QUORUM="none") as chat, chat.client() as client:
         create_ana_and_geral(client)
