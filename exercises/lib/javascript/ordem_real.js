@@ -207,13 +207,15 @@ function parseRequest(line) {
 // ---- The disk ----
 
 /** All saved values, in one file. A rename replaces the file, so kill -9 leaves the old or the new one.
- * To survive a power failure too, `write` would have to call fsync before and after the rename. */
+ * To survive a power failure too, `write` flushes the new file before the rename, and the folder after it.
+ * It skips that in the lab, which deletes the folder after the run. */
 class Disk {
     constructor(folder) {
         this.folder = folder;
         this.path = path.join(folder, "disk.json");
         this.hasExisted = fs.existsSync(this.path);
         this.values = {};
+        this.written = "";
         this.use(() => fs.mkdirSync(folder, { recursive: true }));
         if (this.hasExisted) {
             this.use(() => (this.values = JSON.parse(fs.readFileSync(this.path, "utf8"))));
@@ -221,8 +223,31 @@ class Disk {
     }
 
     write() {
-        this.use(() => fs.writeFileSync(`${this.path}.new`, JSON.stringify(this.values)));
+        const text = JSON.stringify(this.values);
+        if (text === this.written) {
+            return; // a flush is slow, and many solutions save at each heartbeat
+        }
+        this.use(() => fs.writeFileSync(`${this.path}.new`, text));
+        this.use(() => this.flush(`${this.path}.new`, "r+"));
         this.use(() => this.rename());
+        try {
+            this.flush(this.folder, "r");
+        } catch {
+            // Windows and some file systems cannot flush a folder.
+        }
+        this.written = text;
+    }
+
+    flush(file, access) {
+        if (IN_LAB) {
+            return;
+        }
+        const descriptor = fs.openSync(file, access);
+        try {
+            fs.fsyncSync(descriptor);
+        } finally {
+            fs.closeSync(descriptor);
+        }
     }
 
     rename() {

@@ -18,6 +18,7 @@ import re
 import select
 import socket
 import sys
+from contextlib import suppress
 from queue import Empty, Queue
 from random import getrandbits, uniform  # by name, because the library replaces these for the solution
 from threading import Event, Lock, Thread
@@ -216,7 +217,8 @@ def parse_request(line: str) -> Json:
 class Disk:
     """All saved values, in one file. A rename replaces the file, so kill -9 leaves the old or the new one.
 
-    To survive a power failure too, `write` would have to call os.fsync before and after the rename.
+    To survive a power failure too, `write` flushes the new file before the rename, and the folder after it.
+    It skips that in the lab, which deletes the folder after the run.
     """
 
     def __init__(self, folder: str) -> None:
@@ -224,13 +226,34 @@ class Disk:
         self.path = os.path.join(folder, "disk.json")
         self.has_existed = os.path.exists(self.path)
         self.values: Json = {}
+        self.written = ""
         if self.has_existed:
             with open(self.path, encoding="utf-8") as file:
                 self.values = json.load(file)
 
     def write(self) -> None:
+        text = encode(self.values)
+        if text == self.written:  # a flush is slow, and many solutions save at each heartbeat
+            return
         with open(self.path + ".new", "w", encoding="utf-8") as file:
-            file.write(encode(self.values))
+            file.write(text)
+            if not IN_LAB:
+                file.flush()
+                os.fsync(file.fileno())
+        self.rename()
+        if not IN_LAB:
+            self.flush_folder()
+        self.written = text
+
+    def flush_folder(self) -> None:
+        with suppress(OSError):  # Windows and some file systems cannot flush a folder
+            folder = os.open(os.path.dirname(self.path), os.O_RDONLY)
+            try:
+                os.fsync(folder)
+            finally:
+                os.close(folder)
+
+    def rename(self) -> None:
         for attempt in range(1, RENAME_ATTEMPTS + 1):
             try:
                 os.replace(self.path + ".new", self.path)

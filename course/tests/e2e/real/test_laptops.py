@@ -17,6 +17,23 @@ from tap import main
 
 PAGE = read("course/docs/laptops.md")
 FILES = ["raft.py", "java/Raft.java", "javascript/raft.js"]
+STORES = ["gossip.py", "java/Eventual.java", "javascript/store.js", "c/store.c"]
+
+# Prints the name of each file or folder that is flushed.
+SHOWS_FLUSHES = r"""
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+int fsync(int descriptor)
+{
+    char link[64], path[4096] = "";
+    snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
+    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, ".data")) {
+        dprintf(STDERR_FILENO, "flushed %s\n", strrchr(path, '/') + 1);
+    }
+    return 0;
+}
+"""
 
 
 class Laptop:
@@ -162,7 +179,7 @@ def long_each_language_stays_on_loopback_with_local_peers_and_shows_no_control_c
 
 def long_each_language_shows_accents_as_they_were_typed():
     with classroom((11,)) as (machine,):
-        for source in ("gossip.py", "java/Eventual.java", "javascript/store.js", "c/store.c"):
+        for source in STORES:
             laptop = Laptop(machine, source, 0, "eventual-store").start()
             wait_until(lambda: laptop.shows("waiting for all nodes"), source)
             laptop.type("write id=a key=x value=ação")
@@ -170,6 +187,27 @@ def long_each_language_shows_accents_as_they_were_typed():
             wait_until(lambda: len(laptop.outputs("answer")) == 2, source)
             assert laptop.shows('"value":"ação"') and not laptop.shows("\\u00"), laptop.screen.read_text()
             laptop.kill()
+            shutil.rmtree(machine.folder / "runs")
+
+
+# No sanitizer: it refuses a library that is loaded before its own.
+def long_each_language_flushes_its_disk_before_it_answers():
+    with classroom((11,)) as (machine,):
+        library = machine.folder / "flushes.so"
+        command = ["cc", "-shared", "-fPIC", "-xc", "-", "-o", library]
+        subprocess.run(command, input=SHOWS_FLUSHES, text=True, check=True)
+        for source in STORES:
+            laptop = Laptop(machine, source, 0, "eventual-store")
+            laptop.line = f"env LD_PRELOAD={library} {laptop.line}"
+            laptop.start()
+            wait_until(lambda: laptop.shows("waiting for all nodes"), source)
+            laptop.type("write id=a key=x value=b")
+            wait_until(lambda: laptop.outputs("answer"), source)
+            laptop.kill()
+            before_answer = laptop.screen.read_text().partition('{"type":"answer"')[0]
+            flushed = re.findall(r"^flushed (.*)", before_answer, re.M)
+            # The node writes its disk at its start, and then for the request.
+            assert flushed[:4] == 2 * ["disk.json.new", "node1.data"], (source, before_answer)
             shutil.rmtree(machine.folder / "runs")
 
 

@@ -290,16 +290,39 @@ static char *saved_as_json(void)
     return append(json, "}");
 }
 
+/* Does nothing in the lab, which deletes the folder after the run. Returns false if the flush fails. */
+static bool flush_to_disk(const char *path)
+{
+    if (in_lab) {
+        return true;
+    }
+    int descriptor = open(path, O_RDONLY);
+    if (descriptor < 0) {
+        return false;
+    }
+    bool is_flushed = fsync(descriptor) == 0;
+    close(descriptor);
+    return is_flushed;
+}
+
 /* All saved values are in one file. A rename replaces the file, so kill -9 leaves the old or the new one. To
- * survive a power failure too, this function would have to call fsync before and after the rename. */
+ * survive a power failure too, the new file is flushed before the rename, and the folder after it. */
 static void write_disk(void)
 {
+    static char *written;
     char *json = saved_as_json();
+    if (written && strcmp(json, written) == 0) {
+        free(json);
+        return; /* a flush is slow, and many solutions save at each heartbeat */
+    }
     FILE *file = fopen("disk.json.new", "w");
-    if (!file || fputs(json, file) < 0 || fclose(file) != 0 || rename("disk.json.new", "disk.json") != 0) {
+    bool is_written = file && fputs(json, file) >= 0 && fclose(file) == 0;
+    if (!is_written || !flush_to_disk("disk.json.new") || rename("disk.json.new", "disk.json") != 0) {
         ordem_fail("the disk in %s fails: %s", "o disco em %s falhou: %s", data_folder, strerror(errno));
     }
-    free(json);
+    (void)flush_to_disk("."); /* some file systems cannot flush a folder */
+    free(written);
+    written = json;
 }
 
 static void store(struct ordem_span key, struct ordem_span value)

@@ -15,10 +15,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -334,12 +336,14 @@ public final class Real {
 
     /**
      * All saved values, in one file. A rename replaces the file, so kill -9 leaves the old or the new one. To
-     * survive a power failure too, `write` would have to force the file to the disk before the rename.
+     * survive a power failure too, `write` flushes the new file before the rename, and the folder after it.
+     * It skips that in the lab, which deletes the folder after the run.
      */
     private static final class Disk {
         final Path path;
         final boolean hasExisted;
         final Body values;
+        String written = "";
 
         Disk(String folder) throws IOException {
             path = Files.createDirectories(Path.of(folder)).resolve("disk.json");
@@ -348,7 +352,30 @@ public final class Real {
         }
 
         void write() throws IOException, InterruptedException {
-            Path next = Files.writeString(path.resolveSibling("disk.json.new"), json(values));
+            String text = json(values);
+            if (text.equals(written)) { // a flush is slow, and many solutions save at each heartbeat
+                return;
+            }
+            Path next = Files.writeString(path.resolveSibling("disk.json.new"), text);
+            flush(next, StandardOpenOption.WRITE);
+            rename(next);
+            try {
+                flush(path.getParent(), StandardOpenOption.READ);
+            } catch (IOException unsupported) {
+                // Windows and some file systems cannot flush a folder.
+            }
+            written = text;
+        }
+
+        static void flush(Path file, StandardOpenOption access) throws IOException {
+            if (!IN_LAB) {
+                try (FileChannel channel = FileChannel.open(file, access)) {
+                    channel.force(true);
+                }
+            }
+        }
+
+        void rename(Path next) throws IOException, InterruptedException {
             for (int attempt = 1; ; attempt++) {
                 try {
                     Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
