@@ -191,7 +191,10 @@ void text_make_printable(char *string)
 
 struct text text_take(struct text *rest, char mark)
 {
-    const char *at = rest->length > 0 ? memchr(rest->bytes, mark, rest->length) : NULL;
+    if (rest->length == 0) { /* its bytes may be NULL */
+        return *rest;
+    }
+    const char *at = memchr(rest->bytes, mark, rest->length);
     struct text taken = {rest->bytes, at != NULL ? (size_t)(at - rest->bytes) : rest->length};
     size_t used = taken.length + (at != NULL);
 
