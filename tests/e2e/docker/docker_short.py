@@ -131,8 +131,11 @@ def refuses_a_misplaced_program(group):
 def survives_a_restart(group):
     with edited(group, START, START + COUNT_STARTS):
         group.race()
+        group.run("pause leader")  # as in task 7
         group.run("kill leader")
         group.run("start leader")
+        lines = group.run("logs leader")[1]
+        check("a killed program does not stop cleanly", "leader stop " not in lines, lines)
         check_screen(group, "attach works after a restart", group.type_at("leader", "SET y 3") == "null")
         discard = r"^follower2-1 +\| \S+ follower2 discard #1 SET y=\"3\""
         check_screen(group, "the leader types no second SET x 1", group.sees(discard))
