@@ -18,14 +18,18 @@ BETWEEN_CHAT_SERVERS = {5556, 5557, 5559, 5560, 5561, 5562}
 
 
 @functools.cache
-def ports_of(file, **settings):
-    """Returns (address, port on the host, port in the container) for each published port."""
+def services_of(file, **settings):
     compose = ["docker", "compose"]
     if not shutil.which("docker") or subprocess.run([*compose, "version"], capture_output=True).returncode:
         raise Skip("Docker Compose is not installed")
     environment = environment_without("BIND_HOST", "PORT", "BROKER_PORT", "COMPOSE_") | settings
     command = [*compose, "-f", file, "--profile", "*", "config", "--format", "json"]
-    services = json.loads(subprocess.check_output(command, env=environment))["services"].values()
+    return json.loads(subprocess.check_output(command, env=environment))["services"]
+
+
+def ports_of(file, **settings):
+    """Returns (address, port on the host, port in the container) for each published port."""
+    services = services_of(file, **settings).values()
     ports = [port for service in services for port in service.get("ports", [])]
     return {(port.get("host_ip"), int(port["published"]), port["target"]) for port in ports}
 
@@ -47,6 +51,14 @@ def test_no_two_parts_publish_the_same_port():
     files = Path(ROOT).glob("p*/docker-compose.yml")
     ports = [port for file in files for _, port, _ in ports_of(file) if port != 8800]  # `up` omits the lab
     assert {5672, 5682, 5683} < set(ports) and len(ports) == len(set(ports)), sorted(ports)
+
+
+def test_a_moved_leader_announces_its_published_port():
+    """A follower's refusal passes the leader's own port to a client on the host."""
+    leader = services_of(Path(ROOT, "parte4-leader/docker-compose.yml"), PORTS="400")["kv4_leader"]
+    (port,) = leader["ports"]
+    assert leader["environment"]["RPC_PORT"] == port["published"] == str(port["target"]) == "40071"
+    assert leader["environment"]["TARGET"] == "kv4_leader:40071"
 
 
 if __name__ == "__main__":
