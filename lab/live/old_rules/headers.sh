@@ -28,8 +28,11 @@ add_member() {
     fi
 }
 
-# Version 2.0.0 has added these.
+# Version 1.8.0 has added delay_ms, and version 2.0.0 the rest.
 case $place in
+parte[34]-*/order.h)
+    add_member order delay_ms 'uint64_t delay_ms'
+    ;;
 parte3-sequencer/node.h)
     add_declarations catch_up_lacks_commands
     ;;

@@ -141,6 +141,15 @@ def long_the_rules_of_version_1_16_play_with_all_headers_edited():
             assert status == 0 and "warning" not in errors, (part, out, errors)
 
 
+def long_an_edited_order_h_of_version_1_5_plays():
+    for part in "parte3", "parte4":
+        with scratch_folder() as folder:
+            rules = copy_rules("be6cc1bf", part, folder)
+            append(rules / "order.h", "/* an edit */\n")
+            status, out, errors = play(rules, part, AMQP_URL=shared_broker().url)
+            assert status == 0, (part, out, errors)
+
+
 def test_all_sources_get_an_edited_header():
     with scratch_folder() as folder:
         rules = copy_rules("HEAD", "parte1", folder)
