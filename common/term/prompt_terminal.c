@@ -569,13 +569,15 @@ int prompt_terminal_open(struct prompt *prompt, uv_loop_t *loop, const char *nam
         return status;
     }
     owner = prompt;
-    terminal.is_unattended = has_margin();
     /* uv_poll_init has set O_NONBLOCK. The log's output shares that flag, and would lose lines in a burst. */
     (void)fcntl(STDIN_FILENO, F_SETFL, fcntl(STDIN_FILENO, F_GETFL) & ~O_NONBLOCK);
     use_utf8();
     snprintf(terminal.prompt, sizeof terminal.prompt, "%s> ", name);
     uv_signal_init(loop, &terminal.resized);
     uv_signal_start(&terminal.resized, on_resized, SIGWINCH);
+    /* A container's terminal gets its size when a user attaches. After `docker run`, that may have happened
+     * before the handler of SIGWINCH was set. */
+    terminal.is_unattended = has_margin() && terminal_size(STDOUT_FILENO).columns == 0;
     uv_signal_init(loop, &terminal.continued);
     uv_signal_start(&terminal.continued, on_continued, SIGCONT);
     uv_timer_init(loop, &terminal.watch);

@@ -93,5 +93,14 @@ def test_a_container_has_no_prompt_until_a_user_attaches():
         assert b"\x1b[5D\x1b[J" in screen, screen
 
 
+def test_a_container_shows_its_prompt_at_once_if_a_user_has_attached_before_it_starts():
+    """As after `docker compose run`, the terminal has a size, and no SIGWINCH follows."""
+    with Group() as group, scratch_folder() as shared:
+        environment = group.environment(NODE_ID="ana", LAB_GROUP_DIR=shared, TERM="xterm")
+        attached = ["/bin/sh", "-c", 'stty cols 80 rows 24 && exec "$0"', program("parte1")]
+        with PseudoTerminal(attached, environment) as terminal:
+            terminal.read(b"ana> ")
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
