@@ -62,7 +62,8 @@ class Shell(Terminal):
 
     def guides_steps(self):
         """Waits until the guide of `up` has spoken. Returns all its steps, or "" if `up` has ended."""
-        if not self.shows(r"^guide-1 +\|   docker .* exec guide cat steps$"):
+        way_to_steps = r"^guide-1 +\|   docker .* exec guide cat steps$"  # it may have scrolled away
+        if not (re.search(way_to_steps, self.output(), re.M) or self.shows(way_to_steps)):
             return ""
         return run("docker", "exec", f"{self.project}-guide-1", "cat", "steps")[1]
 
