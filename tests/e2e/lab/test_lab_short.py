@@ -13,6 +13,7 @@ from rabbitmq import shared_broker
 from repository_copy import copied_repository, type_in
 from short_edits import SOURCES, edited_copy, short
 from tap import main
+from test_lab_compare_screen import at_terminal
 from test_lab_short_edits import with_edit
 
 HOLD_BACK = "    if (seq < next_seq || held[seq] != NULL) {"
@@ -89,8 +90,9 @@ def test_the_readmes_first_edit_and_its_saved_logs_show_their_screens():
             ), printed
             replace_file(source, SOURCES["parte3"].read_text())
 
-            status, printed = type_in(clone, re.search(r"^build/lab compare .*", text, re.M)[0], **settings)
-            assert status == 1 and set(verdicts.splitlines()) <= set(printed.splitlines()), printed
+            logs = re.search(r"^build/lab compare (.*)", text, re.M)[1]
+            screen = at_terminal("compare", f"{clone}/{logs}", language=language)  # a pipe gets other lines
+            assert set(verdicts.splitlines()) <= set(screen), screen
 
 
 def test_play_prints_the_lines_of_all_processes_in_their_order():
