@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Each image also builds with the classic builder, which Docker uses if it lacks buildx.
 
-The other tests build the images through Compose. Prints TAP. `make test-docker` runs it; IMAGES=parte1,relay
+The other tests build the images through Compose. Prints TAP. `make test-docker` runs it; IMAGES=parte1,paxos
 selects images. OTHER_COMPOSE lists further programs `docker-compose`, with colons between them.
 """
 import os

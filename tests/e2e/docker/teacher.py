@@ -67,7 +67,7 @@ class Teacher:
     def race(self, line):
         for value, prompt in enumerate(self.prompts, 1):
             prompt.type(f"SET x {value}")
-            self.sees(self.up, "delay_ms=3000")  # the write has left its node
+            self.sees(self.up, rf'fault +delay .*x="{value}"')  # the write has left its node
         row = r"x \w+ 2 +x \w+ 1 +x \w+ 2" if self.diverges else r"(x \w+ 2 *){3}"
         self.up_ends_with_table(line, "✗ .* x: .*," if self.diverges else "✓", row)
         if not self.diverges:
