@@ -137,7 +137,7 @@ SAVED_LOG = {
     "parte3": (0, "(✓) total order"),
     "parte4": (0, "(✓) total order"),
     "paxos": (2, "(✓) total order"),
-    "parte5": (2, "with LOG_LEVEL=debug"),
+    "parte5": (2, "docker compose cp guide:/group/log.jsonl"),
 }
 
 
