@@ -137,6 +137,14 @@ class Teacher:
         else:
             self.post(line, ["pub sala de novo"])
 
+    def run_short_chat(self, line):
+        """The chat has no race. The full chat runs beside it, and must not see the post."""
+        post = "only in the short chat"
+        with ShortProject(self.folder, self.settings.split()[0]) as group:
+            group.start()
+            self.check(line, group.post("ana", post), group.up)
+        self.check(f"{line} leaves the full group alone", post not in self.up.output(), self.up)
+
     def run_short_group(self, line):
         """The full group runs beside it, and must see none of its writes."""
         before = self.up.output()
@@ -155,7 +163,7 @@ class Teacher:
         if " prompt" in line:
             self.use_prompt(line)
         elif line == SHORT_UP:
-            self.run_short_group(line)
+            (self.run_short_chat if self.part == "parte5" else self.run_short_group)(line)
         elif line.startswith("curl "):
             self.write_by_curl(line)
         elif line.startswith("docker stop "):
