@@ -212,7 +212,7 @@ def long_moodles_archive_yields_a_worksheet_and_feedback_for_moodle():
         expected["João D'Ávila"] = expected.pop("João DÁvila")
         expected["Absent"] = ("0", "nothing was handed in")
         archive = write(folder, "all.zip", zipped(entries))
-        students = write(folder, "students", "\ufeffJoão D'Ávila\r\nAbsent\r\n")
+        students = write(folder, "students", "\ufeff" + "".join(f"{name}\r\n" for name in expected))
         status, text, rows = grade(folder, archive, "--students", students)
         assert status == 0 and len(rows) == len(expected), text
 
