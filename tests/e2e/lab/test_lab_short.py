@@ -91,6 +91,8 @@ def test_the_readmes_first_edit_and_its_saved_logs_show_their_screens():
             replace_file(source, SOURCES["parte3"].read_text())
 
             logs = re.search(r"^build/lab compare (.*)", text, re.M)[1]
+            status, printed = type_in(clone, f"build/lab compare {logs}", **settings)
+            assert status == 1, printed
             screen = at_terminal("compare", f"{clone}/{logs}", language=language)  # a pipe gets other lines
             assert set(verdicts.splitlines()) <= set(screen), screen
 
