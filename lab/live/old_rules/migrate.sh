@@ -28,6 +28,15 @@ case $place in
 *.h)
     sh "${0%/*}/headers.sh" "$file" "$place"
     ;;
+parte3-sequencer/sequencer_main.c)
+    # Up to 1.10.0, the process asked the history itself, and not the sequencer's recovery.
+    edit 's/\bhistory_(contradicts|find_unsafe)\((&[^,]*)\.history, [^,]*,/sequencer_recovery_\1(\2,/
+        s/\b(sequencer_recovery_find_unsafe\(.*)->message_uuid\)/\1)/'
+    ;;
+parte4-leader/recovery/catch_up.c)
+    # In 1.12.0, the node had a flag that only this file used.
+    edit '1s/^/static _Bool is_state_next;\n/; s/\b\w+->is_state_next\b/is_state_next/g'
+    ;;
 parte4-leader/recovery/update_log.c)
     # Up to 1.16.0, the log did not remember its folder, into which today's update_log_keep writes.
     grep -q 'log->folder' "$file" ||

@@ -108,6 +108,11 @@ def long_an_edited_file_that_has_moved_to_recovery_plays():
     check_edited("ca4bffcf", "parte3", "catch_up.c", "history.c", AMQP_URL=shared_broker().url)
 
 
+def long_edited_processes_of_versions_1_10_and_1_12_play():
+    check_edited("2260d19a", "parte3", "sequencer_main.c", AMQP_URL=shared_broker().url)
+    check_edited("b4047cf2", "parte4", "catch_up.c", AMQP_URL=shared_broker().url)
+
+
 def long_edited_files_of_parte4_of_version_1_16_play():
     for names in ["leader.c"], ["catch_up.c", "main.c"]:
         check_edited("ca4bffcf", "parte4", *names, AMQP_URL=shared_broker().url)
