@@ -127,9 +127,10 @@ class Teacher:
         terminal = self.open(line)
         self.check(line, terminal.ends() == 0, terminal)
         start = line.replace(" stop ", " start ")
+        exit_line = r"\S+ exited with code 0"  # Compose may print it after the guide's lines
         self.check(
             f"after {line}, up names the new leader",
-            self.sees(self.up, rf"{start}(\nguide-1 .*)*\Z"),
+            self.sees(self.up, rf"{start}(\nguide-1 .*|\n{exit_line})*\Z"),
             self.up,
         )
         if self.curl is not None:
