@@ -51,6 +51,7 @@ static struct world_options options_of(uint64_t seed, enum paxos_variant variant
 {
     struct world_options options = paxos_world_options_of(seed, variant);
 
+    options.reuses_ids = variant == PAXOS_SKIPS_SESSIONS || (variant == PAXOS_RIGHT && seed % 4 == 0);
 #ifdef PAXOS_TINY_LIMITS
     options.window = 1 + (unsigned)(seed % 3);
 #endif

@@ -33,8 +33,8 @@ enum {
 };
 
 /* `lab live` cannot hold heartbeats, duplicate Paxos messages or change disks and settings, so STAGE_SCENE
- * omits those steps. */
-enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_RANDOM };
+ * omits those steps. Clients reuse ids only in the last stage, so that the search prefers a simpler run. */
+enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_RANDOM, STAGE_REUSED_IDS };
 
 /* Scripts use only some members of the world. */
 static bool takes_part(const struct paxos_member *member)
@@ -242,6 +242,7 @@ static unsigned run_schedule(const struct cluster_run *run)
     struct world_options options = paxos_world_options_of(run->seed, run->variant);
     bool recorded = recorder.on;
 
+    options.reuses_ids = run->stage == STAGE_REUSED_IDS;
     memset(skipped, 0, sizeof skipped);
     if (run->replays && paxos_world_run(&options) >= 0) {
         paxos_world_shrink(&options, skipped, SHRINK_WORK);
@@ -256,7 +257,7 @@ static unsigned run_paxos(struct cluster_run *run)
 {
     unsigned unchecked = 1U << PAXOS_LIVENESS | 1U << PAXOS_STORES | 1U << PAXOS_ANSWERS;
 
-    if (run->stage == STAGE_RANDOM) {
+    if (run->stage >= STAGE_RANDOM) {
         return run_schedule(run);
     }
     if (run->stage == STAGE_SCENE) {
@@ -268,7 +269,7 @@ static unsigned run_paxos(struct cluster_run *run)
 
 const struct cluster_engine paxos_engine = {
     .run = run_paxos,
-    .runs = {[STAGE_SCENE] = 4000, [STAGE_SCRIPT] = 6000, [STAGE_RANDOM] = 3000},
+    .runs = {[STAGE_SCENE] = 4000, [STAGE_SCRIPT] = 6000, [STAGE_RANDOM] = 2700, [STAGE_REUSED_IDS] = 300},
     .scripted_stages = STAGE_RANDOM,
     .scene_properties = 1U << PAXOS_AGREEMENT | 1U << PAXOS_PROMISES_KEPT | 1U << PAXOS_VALUES_KEPT,
     .scene_head = "part paxos 2 3 1",

@@ -29,7 +29,6 @@ struct world_options paxos_world_options_of(uint64_t seed, enum paxos_variant va
 
     options.acceptors = has_three_acceptors ? 3 : WORLD_ACCEPTORS;
     options.stores = has_stores ? WORLD_STORES : 0;
-    options.reuses_ids = (draw >> 32) % 4 == 0;
     if (is_very_long) {
         options.steps = 5000 + (unsigned)(draw / 256 % 1000);
     }

@@ -54,7 +54,7 @@ struct world_counts {
     size_t writes; /* that learners have applied */
 };
 
-/* Chooses the size and the length of a seed's run, and whether its clients reuse ids. */
+/* Chooses the size and the length of a seed's run. */
 struct world_options paxos_world_options_of(uint64_t seed, enum paxos_variant variant);
 
 /* Runs a schedule. Returns the step of the first violation, which is in `recorder`, or -1. Healing counts as
