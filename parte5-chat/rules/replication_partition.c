@@ -7,7 +7,6 @@
  * before its peers do, so it accepts no write without them until they have had time to reconnect.
  *
  * It guarantees: an acknowledged write is lost only if clients wrote on both sides of a partition.
- * A takeover with a majority, after a change of QUORUM, counts as a write on its side.
  *
  * The cost: if a server dies while the broker is down, its successor leads only `reconnect_ms` after the
  * broker is back. */
