@@ -23,7 +23,12 @@ os.environ["LANG"] = os.environ["LC_ALL"] = "C.UTF-8"  # programs speak English 
 os.environ.pop("LANGUAGE", None)
 os.environ.pop("PYTHONPATH", None)  # tests/run sets it; programs under test must not import these modules
 # The lab starts python3 thousands of times. The shim of a version manager needs ten times as long to start.
-os.environ["PATH"] = os.path.dirname(sys.executable) + os.pathsep + os.environ["PATH"]
+# The link has a folder of its own, because /usr/bin would also put the system's compiler first.
+PYTHON_FOLDER = os.path.join(ROOT, "build", "python")
+os.makedirs(PYTHON_FOLDER, exist_ok=True)
+with contextlib.suppress(FileExistsError):
+    os.symlink(os.path.realpath(sys.executable), os.path.join(PYTHON_FOLDER, "python3"))
+os.environ["PATH"] = PYTHON_FOLDER + os.pathsep + os.environ["PATH"]
 signal.signal(signal.SIGHUP, signal.SIG_DFL)  # programs would inherit the effect of nohup
 os.environ["CI"] = "true"  # the lab then stops its RabbitMQ with each run
 
