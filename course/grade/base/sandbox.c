@@ -4,6 +4,7 @@
 #include "course/grade/base/files.h"
 
 #include <glob.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -58,6 +59,9 @@ static void add_system_folders(const struct sandbox *sandbox, struct arguments *
         arguments_add(out, LIST_OF("--ro-bind", settings.gl_pathv[i], settings.gl_pathv[i]));
     }
     globfree(&settings);
+    for (size_t i = 0; i < sandbox->toolchains.count; i++) {
+        arguments_add(out, LIST_OF("--ro-bind", sandbox->toolchains.items[i], sandbox->toolchains.items[i]));
+    }
     for (size_t i = 0; i < sandbox->hidden.count; i++) {
         const char *path = sandbox->hidden.items[i];
         if (path_is_folder(path)) {
@@ -111,6 +115,46 @@ int sandbox_run(const struct sandbox *sandbox, struct sandbox_access access, str
     return status;
 }
 
+/* If this file of a toolchain lies in /opt/NAME, the sandbox shows that folder, and no other of /opt. */
+static void add_toolchain(struct sandbox *sandbox, const char *file)
+{
+    char folder[PATH_MAX];
+
+    if (realpath(file, folder) != NULL && path_is_below(folder, "/opt")) {
+        *strchrnul(folder + strlen("/opt/"), '/') = '\0';
+        arguments_add(&sandbox->toolchains, LIST_OF(folder));
+    }
+}
+
+/* A version that is newer than the system's often lies in /opt, with a link in /usr/local/bin. `cc` may be a
+ * script there, so the compiler itself names one of its files. */
+static void find_toolchains(struct sandbox *sandbox)
+{
+    struct buffer answer = {0};
+
+    for (const char *const *name = LIST_OF("cc", "java", "javac", "node", "python3"); *name != NULL; name++) {
+        add_toolchain(sandbox, PATH_OF("/usr/local/bin/%s", *name));
+    }
+    if (subprocess_run(&(struct subprocess){LIST_OF("/usr/local/bin/cc", "-print-libgcc-file-name"),
+                                            .output = STREAM_CAPTURED, .errors = STREAM_DISCARDED,
+                                            .captured = &answer}) == 0) {
+        struct text file = text_trim(buffer_text(&answer));
+        add_toolchain(sandbox, PATH_OF("%.*s", (int)file.length, file.bytes));
+    }
+    buffer_free(&answer);
+}
+
+static bool is_shown(const struct sandbox *sandbox, const char *path)
+{
+    for (size_t i = 0; i < sandbox->toolchains.count; i++) {
+        const char *folder = sandbox->toolchains.items[i];
+        if (path_is_below(path, folder) || strcmp(path, folder) == 0) {
+            return true;
+        }
+    }
+    return path_is_below(path, "/usr");
+}
+
 static bool is_hidden_already(const char *const *secrets, const char *const *secret)
 {
     for (const char *const *other = secrets; *other != NULL; other++) {
@@ -128,8 +172,9 @@ int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secret
 
     *sandbox = (struct sandbox){.is_off = is_off, .has_proc = true};
     sandbox->as_other_user = is_off && geteuid() == 0 && subprocess_run(&as_other_user) == 0;
+    find_toolchains(sandbox);
     for (const char *const *secret = secrets; *secret != NULL; secret++) {
-        if (path_is_below(*secret, "/usr") && !is_hidden_already(secrets, secret)) {
+        if (is_shown(sandbox, *secret) && !is_hidden_already(secrets, secret)) {
             arguments_add(&sandbox->hidden, LIST_OF(*secret));
         }
     }
@@ -159,5 +204,6 @@ int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secret
 
 void sandbox_close(struct sandbox *sandbox)
 {
+    arguments_free(&sandbox->toolchains);
     arguments_free(&sandbox->hidden);
 }

@@ -1,5 +1,6 @@
-/* Confines untrusted programs. bubblewrap hides the network and all files outside /usr; prlimit limits
- * memory, processes and processor time. No limit counts real time, so a busy machine changes no grade. */
+/* Confines untrusted programs. bubblewrap hides the network, and all files outside /usr and the compilers'
+ * own folders; prlimit limits memory, processes and processor time. No limit counts real time, so a busy
+ * machine changes no grade. */
 #ifndef ORDEM_SANDBOX_H
 #define ORDEM_SANDBOX_H
 
@@ -8,13 +9,14 @@
 
 #include <signal.h>
 
-#define SANDBOX_PATH        "/usr/bin:/usr/local/bin"
+#define SANDBOX_PATH        "/usr/local/bin:/usr/bin"
 #define SANDBOX_OUT_OF_TIME (SUBPROCESS_SIGNALLED + SIGXCPU) /* an exit status */
 
 struct sandbox {
-    bool is_off;        /* --unsafe: only the limits apply */
-    bool as_other_user; /* without a sandbox, root runs programs as the user 65534 */
-    bool has_proc;      /* Java needs /proc, but some containers cannot mount it */
+    bool is_off;                 /* --unsafe: only the limits apply */
+    bool as_other_user;          /* without a sandbox, root runs programs as the user 65534 */
+    bool has_proc;               /* Java needs /proc, but some containers cannot mount it */
+    struct arguments toolchains; /* folders such as /opt/gcc */
     struct arguments hidden;
 };
 
@@ -28,8 +30,8 @@ struct sandbox_access {
     bool is_first_process;
 };
 
-/* Checks that programs start. `secrets` are folders that must stay hidden even if they lie below /usr.
- * ERROR_PROCESS. */
+/* Checks that programs start. `secrets` are folders that must stay hidden even if they lie below /usr or
+ * a compiler's folder. ERROR_PROCESS. */
 int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secrets, struct error *error);
 void sandbox_close(struct sandbox *sandbox);
 

@@ -6,6 +6,7 @@ import os
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -226,6 +227,19 @@ __attribute__((constructor)) static void look_around(void)
 
         _, _, rows = grade(*arguments, "--unsafe")
         assert rows["curious"]["state"] == "stopped", "without the sandbox, the node must find the secrets"
+
+
+def long_the_sandbox_prefers_the_versions_in_usr_local():
+    def output_of(*command):
+        return subprocess.check_output(command, env={"PATH": "/usr/local/bin:/usr/bin"}, text=True).strip()
+
+    need_languages()
+    compiler, node = output_of("sh", "-c", "echo __VERSION__ | cc -E -P -"), output_of("node", "--version")
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana.c", f'{C}_Static_assert(!__builtin_strcmp(__VERSION__, {compiler}), "");\n')
+        write(folder, "class/bia.js", f'{JAVASCRIPT}if (process.version !== "{node}") throw new Error();\n')
+        status, text, rows = grade(folder, quick_exercise(folder, 1), f"{folder}/class", "--up-to", "fifo")
+        assert column(rows, "points") == {"ana": ALL_POINTS, "bia": ALL_POINTS}, text
 
 
 def long_a_language_that_does_not_run_here_is_not_graded():
