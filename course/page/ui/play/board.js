@@ -33,7 +33,7 @@ export function describeMoves(moves, take) {
   return moves.map(({ kind, label, step, obstacle }, index) => {
     const rank = moves.slice(0, index).filter((each) => each.kind === kind).length;
     return {
-      key: `${OPPOSITES[/** @type {keyof OPPOSITES} */ (kind)] ?? kind}${rank}`,
+      key: `${OPPOSITES[/** @type {keyof typeof OPPOSITES} */ (kind)] ?? kind}${rank}`,
       label: say(MOVE_WORDS[kind], label).replace(/: $/, ""),
       look: kind,
       obstacle: obstacle && say(obstacle, label),

@@ -111,7 +111,7 @@ export class Stage {
    * @param {KeyboardEvent} event */
   #onKey(event) {
     const target = /** @type {Element} */ (event.target);
-    const direction = ARROWS[/** @type {keyof ARROWS} */ (event.key)];
+    const direction = ARROWS[/** @type {keyof typeof ARROWS} */ (event.key)];
     if (event.key === "Escape") {
       this.#list(null);
       this.#point(this.root);
