@@ -13,7 +13,7 @@ COPY tools/setup tools/
 RUN ldconfig --print-cache >/base-libraries && sh tools/setup --verbose group-lab
 RUN sh tools/setup --verbose build
 # Without -g the build is faster. A container compiles its edits with the same flags, and ignores the clone's config.mk.
-ENV CFLAGS=-O2 CONFIG_MK=
+ENV CFLAGS=-O2 CONFIG_MK= GCC_MIN=14
 
 # ---- the six programs and their lab ----
 

@@ -126,7 +126,7 @@ $(call objects,$(unit_sources) $(call in_test_folders,tools/*.c)): ALL_CFLAGS +=
 # ---- the fuzzers ----
 
 # clang builds the fuzzers and the code under test, with coverage instrumentation.
-fuzz_flags := -std=c11 -gline-tables-only -O1 -fno-sanitize-recover=all
+fuzz_flags := $(standard) -gline-tables-only -O1 -fno-sanitize-recover=all
 fuzzed_sources := $(core_sources) $(net_sources) $(lab_sources) $(paxos_sources) $(chat_sources)
 
 # No fuzzer links these parts of the lab.
@@ -140,11 +140,11 @@ build/fuzz/libfuzzed.a: $(patsubst %.c,build/fuzz/obj/%.o,$(fuzzed_sources))
 build/fuzz/obj/%.o: %.c | ready
 	$(call say,CLANG,$<)
 	$(Q)mkdir -p $(@D) && \
-		clang $(ALL_CPPFLAGS) $(fuzz_flags) -fsanitize=fuzzer-no-link,address,undefined -MMD -MP -c -o $@ $<
+		$(clang) $(ALL_CPPFLAGS) $(fuzz_flags) -fsanitize=fuzzer-no-link,address,undefined -MMD -MP -c -o $@ $<
 
 $(foreach source,$(fuzzer_sources),$(eval build/fuzz/$(basename $(notdir $(source))): build/fuzz/obj/$(source:.c=.o)))
 build/fuzz/fuzz_short_command: build/fuzz/obj/common/short/command.o
 $(fuzzers): build/fuzz/libfuzzed.a $(llhttp_objects)
 	$(call say,FUZZ,$@)
-	$(Q)clang $(fuzz_flags) -fsanitize=fuzzer,address,undefined -o $@ $(filter %.o,$^) \
+	$(Q)$(clang) $(fuzz_flags) -fsanitize=fuzzer,address,undefined -o $@ $(filter %.o,$^) \
 		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(library_libs) -lm

@@ -24,12 +24,17 @@ pictures: setup_groups = build run test browser pictures
 pictures: $(programs) ## regenerates docs/pictures, from real runs (needs Chromium)
 	@BUILD=$(OUT) tools/pictures
 
+# Debian's clang without a number is older than C23.
+clang = $(call on_first_use,clang,command -v clang-22 || echo clang)
+clang_tidy = $(call on_first_use,clang_tidy,command -v clang-tidy-22 || echo clang-tidy)
+
 # For tools/lint: this source has passed the strictest warnings and clang-tidy. The redirection hides
 # clang-tidy's count of suppressed warnings.
 build/lint/%.ok: %.c .clang-tidy
 	$(Q)mkdir -p $(@D)
-	$(Q)$(CC) $(ALL_CPPFLAGS) $(warnings) -Wformat=2 -Werror -MMD -MP -MF build/lint/$*.d -MT $@ -fsyntax-only $<
-	$(Q)clang-tidy --quiet $< -- $(ALL_CPPFLAGS) $(tidy_flags) -std=c11 2>/dev/null
+	$(Q)$(CC) $(ALL_CPPFLAGS) $(standard) $(warnings) -Wformat=2 -Werror \
+		-MMD -MP -MF build/lint/$*.d -MT $@ -fsyntax-only $<
+	$(Q)$(clang_tidy) --quiet $< -- $(ALL_CPPFLAGS) $(tidy_flags) $(standard) 2>/dev/null
 	$(Q)touch $@
 
 # These files include the "order.h" of a part.

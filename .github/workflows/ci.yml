@@ -38,6 +38,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the linters compare with the last release, and the tests build old ones
+      - uses: ./.github/actions/toolchain
       - name: Let git use the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Let ThreadSanitizer start, which needs at most 28 random bits in addresses
@@ -51,6 +52,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
+      - uses: ./.github/actions/toolchain
       - name: Check that Docker runs, because the test would skip itself otherwise
         run: docker info && docker compose version
       - run: make test-docker ONLY=docker_wings
@@ -65,6 +67,7 @@ jobs:
       - name: Install git and make
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
+      - uses: ./.github/actions/toolchain
       - run: tools/setup build test languages windows
       - run: make lab
       - run: make windows
@@ -100,5 +103,5 @@ jobs:
           java-version: "17"
       - uses: actions/setup-node@v5
         with:
-          node-version: "20"
+          node-version: "26"
       - run: python course/tests/e2e/ports/comparison.py check handout.zip ${{ matrix.lab }}

@@ -23,10 +23,10 @@ $(windows_lab): $(windows_objects) build/windows/obj/lab.res
 	$(Q)$(MINGW)-gcc -s -static -Wl,--stack,8388608,--no-insert-timestamp -o $@ $^ -lntdll
 
 # gcc would check formats against the printf of Windows, but lab.exe has that of mingw-w64. clang-tidy and the
-# build for Linux check them.
+# build for Linux check them. Debian's mingw-w64 is older than C23.
 build/windows/obj/%.o: %.c | ready
 	$(call say,MINGW,$<)
-	$(Q)mkdir -p $(@D) && $(MINGW)-gcc $(windows_flags) $(warnings) -Wno-format $(WERROR) -O1 -MMD -MP -c -o $@ $<
+	$(Q)mkdir -p $(@D) && $(MINGW)-gcc $(windows_flags) -std=c11 $(warnings) -Wno-format $(WERROR) -O1 -MMD -MP -c -o $@ $<
 
 build/windows/obj/lab.res: $(windows_port)/lab.rc $(windows_port)/lab.manifest | ready
 	$(call say,WINDRES,$<)
@@ -35,5 +35,6 @@ build/windows/obj/lab.res: $(windows_port)/lab.rc $(windows_port)/lab.manifest |
 -include $(wildcard $(windows_objects:.o=.d))
 
 build/lint/$(windows_port)/%.ok: CC = $(MINGW)-gcc
+build/lint/$(windows_port)/%.ok: standard = -std=c11
 build/lint/$(windows_port)/%.ok: ALL_CPPFLAGS = $(windows_flags)
 build/lint/$(windows_port)/%.ok: tidy_flags = --target=$(MINGW) --sysroot=/usr/$(MINGW)

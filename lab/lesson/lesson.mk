@@ -26,7 +26,7 @@ $(lesson_tools): lab/lesson/package.json lab/lesson/package-lock.json | ready
 wasm_out := build/wasm
 wasm_clang := clang --target=wasm32-wasi -mmutable-globals
 
-# Debian's clang would also search the headers of glibc.
+# Debian's clang is older than C23, and would also search the headers of glibc.
 wasm_flags := -std=c11 -O2 -I. -D_GNU_SOURCE -D_WASI_EMULATED_SIGNAL -nostdlibinc -isystem /usr/include/wasm32-wasi
 
 $(wasm_out)/%.o: %.c | ready

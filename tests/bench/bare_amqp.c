@@ -26,7 +26,6 @@
 #endif
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/prctl.h>
 #include <time.h>
@@ -40,7 +39,7 @@ static const char command[] =
     "{\"command_type\":\"SET\",\"key\":\"key-000001\",\"value\":"
     "\"a value to make up all of the 200 bytes ....\",\"sender_id\":\"node1\","
     "\"message_uuid\":\"8c5e0f1e-64a1-4c4b-9f0e-0d9f4a1f2b3c\",\"timestamp\":0000000000.000000}";
-_Static_assert(sizeof command - 1 == 200, "as long as what a node publishes");
+static_assert(sizeof command - 1 == 200, "as long as what a node publishes");
 
 struct bare {
     amqp_connection_state_t connection;
@@ -57,7 +56,7 @@ static void print_done(void)
 
 /* ---- the broker ---- */
 
-__attribute__((noreturn)) static void give_up(const char *what, const char *why)
+[[noreturn]] static void give_up(const char *what, const char *why)
 {
     fprintf(stderr, "%s: %s\n", what, why);
     exit(1);

@@ -18,14 +18,14 @@
 #define BENCH_END     "{\"command_type\":\"SET\",\"key\":\"" BENCH_END_KEY
 
 /* Prints `what` with the text of errno, and exits. */
-__attribute__((noreturn)) static inline void die(const char *what)
+[[noreturn]] static inline void die(const char *what)
 {
     fprintf(stderr, "%s: %s\n", what, strerror(errno));
     exit(1);
 }
 
 /* Prints `why`, and exits. */
-__attribute__((noreturn)) static inline void fail(const char *why)
+[[noreturn]] static inline void fail(const char *why)
 {
     fprintf(stderr, "%s\n", why);
     exit(1);

@@ -16,7 +16,7 @@ static struct pipeline *pipeline_of(struct tcp_connection *tcp)
     return container_of(tcp, struct pipeline_connection, tcp)->pipeline;
 }
 
-__attribute__((noreturn)) static void give_up(const struct pipeline *pipeline, const char *why)
+[[noreturn]] static void give_up(const struct pipeline *pipeline, const char *why)
 {
     fprintf(stderr, "%s: %s\n", pipeline->target, why);
     exit(1);

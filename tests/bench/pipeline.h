@@ -11,7 +11,6 @@
 #include "common/net/tcp.h"
 
 #include <llhttp.h>
-#include <stdbool.h>
 #include <uv.h>
 
 /* A request under way. Owned by the caller, alive until on_answer. */

@@ -4,7 +4,6 @@
 
 #include "paxos/rules/messages.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Returns the name of a type, such as "promise". */

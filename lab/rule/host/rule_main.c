@@ -160,5 +160,6 @@ int main(void)
         answer(out, &actions, installed);
         actions_clear(&actions);
     }
+    free(line);
     return EXIT_SUCCESS;
 }

@@ -46,7 +46,8 @@ def builds_alone(folder):
             if path.is_dir() and path.name not in SHARED | {folder}:
                 shutil.rmtree(path)
         script = (
-            f"cp -r /clone /src && cd /src/{folder} && make CFLAGS=-O0 {name} && ../build/{name} --version"
+            f"cp -r /clone /src && cd /src/{folder} && "
+            f"make CFLAGS=-O0 GCC_MIN=14 {name} && ../build/{name} --version"
         )
         status, output = run(
             "docker", "run", "--rm", f"--volume={clone}:/clone:ro", IMAGE, "sh", "-c", script

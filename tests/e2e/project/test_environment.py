@@ -123,6 +123,31 @@ def test_make_recompiles_for_another_compiler_and_counts_files():
         assert make("CC=false")[0] == 2
 
 
+def test_make_refuses_an_old_compiler_except_in_an_image_or_a_handout():
+    with tempfile.TemporaryDirectory() as folder:
+
+        def make(gcc, clang, *settings):
+            """The compiler is only asked for its version, so a script stands in for it."""
+            compiler = os.path.join(folder, f"cc-{gcc}-{clang}")
+            with open(compiler, "w") as script:
+                script.write(f"echo {gcc} {clang or '__clang_major__'}\n")
+            done = subprocess.run(
+                ["make", f"OUT={folder}", f"{folder}/obj/compiled-with", f"CC=sh {compiler}", *settings],
+                cwd=ROOT,
+                env={"PATH": os.environ["PATH"]},
+                capture_output=True,
+                text=True,
+                timeout=LIMIT,
+            )
+            return done.returncode, done.stderr
+
+        for gcc, clang, name in (15, None, "GCC 15"), (4, 21, "Clang 21"):
+            status, errors = make(gcc, clang)
+            assert status == 2 and "needs GCC 16 or Clang 22" in errors and f" is {name}." in errors, errors
+        assert make(16, None) == make(4, 22) == (0, "")
+        assert make(14, None, "GCC_MIN=14") == make(11, None, "C_STANDARD=11") == (0, "")
+
+
 def test_every_program_prints_the_version_of_the_pages():
     version = pathlib.Path(ROOT, "tests/released/versions.txt").read_text().splitlines()[-1].split()[0]
     assert f"This is version {version};" in pathlib.Path(ROOT, "docs/upgrading.md").read_text()

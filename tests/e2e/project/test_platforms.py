@@ -104,13 +104,13 @@ def results_of(folder: str, **environment: str) -> dict[str, object]:
 
 def long_a_lab_that_clang_has_built_finds_the_same_runs():
     """clang evaluates arguments from left to right, as gcc does on arm64, and not on x86-64."""
-    if shutil.which("clang") is None:
-        raise Skip("needs clang")
+    if shutil.which("clang-22") is None:
+        raise Skip("needs clang-22")
     with copied_repository() as folder:
         usual = results_of(folder)
     with copied_repository() as folder:
         shutil.rmtree(f"{folder}/build")
-        path = path_with(folder, cc='exec clang -funsigned-char "$@"')
+        path = path_with(folder, cc='exec clang-22 -funsigned-char "$@"')
         status, output = type_in(folder, "make prebuilt lab", PATH=path, CFLAGS="-O0")
         assert status == 0, output
         for arguments, result in results_of(folder, PATH=path, CFLAGS="-O0").items():
