@@ -129,6 +129,17 @@ def long_grading_without_a_sandbox_needs_the_option_unsafe():
         assert read(folder, "out/seed") == seed, "grading again uses the same schedules"
 
 
+def long_a_rule_from_a_handout_and_one_from_a_clone_both_compile():
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        declared = (HEAD, HEAD + "\nstatic void note();")
+        c11 = rule(declared, (SEND, "note(1);" + SEND)) + "static void note(int number) { (void)number; }\n"
+        write(folder, "class/c11.c", c11)
+        write(folder, "class/c23.c", rule((SEND, "if (out != nullptr) " + SEND)))
+        status, text, rows = grade(folder, f"{folder}/class", TRY_RUNS="20")
+        assert status == 0 and column(rows, "points") == {"c11": "4", "c23": "4"}, text
+
+
 def long_guarantees_that_the_skeleton_keeps_earn_no_points():
     need_sandbox()
     with tempfile.TemporaryDirectory() as folder:

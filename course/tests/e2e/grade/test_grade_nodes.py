@@ -234,10 +234,12 @@ def long_the_sandbox_prefers_the_versions_in_usr_local():
         return subprocess.check_output(command, env={"PATH": "/usr/local/bin:/usr/bin"}, text=True).strip()
 
     need_languages()
-    compiler, node = output_of("sh", "-c", "echo __VERSION__ | cc -E -P -"), output_of("node", "--version")
+    compiler = output_of("sh", "-c", "echo __VERSION__ | cc -E -P -")
+    methods = "Reflect.ownKeys(Set.prototype).length"  # a solution cannot read the version of Node.js
+    count = output_of("node", "--print", methods)
     with tempfile.TemporaryDirectory() as folder:
         write(folder, "class/ana.c", f'{C}_Static_assert(!__builtin_strcmp(__VERSION__, {compiler}), "");\n')
-        write(folder, "class/bia.js", f'{JAVASCRIPT}if (process.version !== "{node}") throw new Error();\n')
+        write(folder, "class/bia.js", f"{JAVASCRIPT}if ({methods} !== {count}) throw new Error();\n")
         status, text, rows = grade(folder, quick_exercise(folder, 1), f"{folder}/class", "--up-to", "fifo")
         assert column(rows, "points") == {"ana": ALL_POINTS, "bia": ALL_POINTS}, text
 
