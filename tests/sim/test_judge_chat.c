@@ -289,6 +289,38 @@ static void a_crash_loses_an_unflushed_write(void **state)
     made_end(&made);
 }
 
+/* server3 is killed while it writes `again`. At its restart it repairs a file, and logs a sentence on that.
+ */
+static void restart_with_a_repair(struct made_logs *made)
+{
+    begin(made);
+    publish(made, &hello);
+    publish(made, &again);
+    made_lab(made, "kill", "server3");
+    made_start(made, "server3", "parte5", "server");
+    made_line(made, "server3", "recover", ",\"message\":\"users.json: the last line is truncated\"");
+    made_line(made, "server3", "recover", ",\"seq\":1,\"epoch\":65");
+}
+
+static void the_repair_of_a_file_drops_no_earlier_write(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    restart_with_a_repair(&made);
+    made_deliver(&made, "server3", &again);
+    stop_all(&made);
+    made_expect(&made, GUARANTEE_KEPT, OUTCOME_HOLDS);
+    made_expect(&made, GUARANTEE_EQUAL, OUTCOME_HOLDS);
+    made_end(&made);
+
+    restart_with_a_repair(&made); /* server3 never copies `again` */
+    stop_all(&made);
+    made_expect_violated(&made, GUARANTEE_KEPT, "server3 ends without it");
+    assert_int_equal(made.judgement.verdicts[GUARANTEE_KEPT].count, 1);
+    made_end(&made);
+}
+
 static void a_server_that_is_down_in_the_end_may_lack_writes(void **state)
 {
     (void)state;
@@ -618,6 +650,7 @@ UNIT_MAIN(cmocka_unit_test(a_good_run_holds),
           cmocka_unit_test(servers_with_old_disks_are_compared_by_seq),
           cmocka_unit_test(a_write_that_is_older_than_a_log_is_unknown),
           cmocka_unit_test(a_crash_loses_an_unflushed_write),
+          cmocka_unit_test(the_repair_of_a_file_drops_no_earlier_write),
           cmocka_unit_test(a_server_that_is_down_in_the_end_may_lack_writes),
           cmocka_unit_test(a_log_that_ends_early_proves_no_loss),
           cmocka_unit_test(different_writes_with_one_number_violate_equality),

@@ -17,7 +17,7 @@ from chat import Chat
 from chat_client import Socket, context
 from chat_prompt import Prompt
 from chat_steps import create_ana_and_geral, post, posts_in
-from ordem import LIMIT, paused, wait_until
+from ordem import LIMIT, lab, paused, wait_until
 from tap import main
 
 
@@ -216,8 +216,8 @@ def test_subscriptions_outlive_the_proxy():
 FILES = ("users", "channels", "publications", "messages")
 
 
-def path_of(chat, name):
-    return os.path.join(chat.folder, "data-server1", name)
+def path_of(chat, name, server=1):
+    return os.path.join(chat.folder, f"data-server{server}", name)
 
 
 def read(path):
@@ -303,6 +303,27 @@ def test_a_torn_end_is_dropped_with_a_warning_wherever_it_was_torn():
 
             post(client, "after")
             assert not read(path).count(torn + b"{")
+
+
+def test_the_judge_sees_no_loss_after_a_backup_has_repaired_its_files():
+    """A commit writes one file after the other. A kill may cut a line in one, and so leave a gap."""
+    with Chat(LOG_LEVEL="debug") as chat, chat.client() as client:
+        fill(client)
+        chat.same_data()
+        chat.kill(2)
+        path = path_of(chat, "publications.json", server=2)
+        write(path, read(path)[:-10])
+        chat.start_server(2)
+        repairs = str(chat.servers[2].events("recover"))
+        assert "the last line is truncated" in repairs and "follow a gap" in repairs
+
+        chat.wait_until_in_sync()
+        assert posts_in(chat.same_data()) == ["0", "1", "2"]
+        for server in chat.servers.values():
+            server.stop()
+        verdicts = json.loads(lab("compare", "--json", chat.folder)[1])["verdicts"]
+        assert verdicts["kept"]["outcome"] == "holds", verdicts["kept"]
+        assert verdicts["identical_data"]["outcome"] == "holds", verdicts["identical_data"]
 
 
 if __name__ == "__main__":
