@@ -117,8 +117,7 @@ def repeats_removed(numbers):
 
 def messages_in(*queues):
     """The count includes messages that were delivered and not acknowledged."""
-    counts = shared_broker().count_messages()
-    return [counts[queue] for queue in queues]
+    return [shared_broker().count_messages(queue)[queue] for queue in queues]
 
 
 class Keys:

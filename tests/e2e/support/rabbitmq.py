@@ -123,14 +123,19 @@ class Broker:
         return json.loads(self.control("list_queues", "--formatter", "json", *columns, node=node))
 
     def count_messages(self, ending=""):
-        """Counts the messages in each queue whose name has this ending, unacknowledged ones included."""
+        """Counts the messages in each queue whose name has this ending, unacknowledged ones included.
+
+        It asks only these queues, because those of other tests may be starting, and have no count yet. It
+        leaves out a queue that the broker deletes meanwhile."""
         answer = self.evaluate(
             'lists:flatten([io_lib:format("~s ~b ", [Name, Count])'
-            " || [{name, {_, _, _, Name}}, {messages, Count}]"
-            ' <- rabbit_amqqueue:info_all(<<"/">>, [name, messages])])'
+            ' || Queue <- rabbit_amqqueue:list(<<"/">>),'
+            " {resource, _, _, Name} <- [amqqueue:get_name(Queue)],"
+            f' lists:suffix("{ending}", binary_to_list(Name)),'
+            " [{messages, Count}] <- [catch rabbit_amqqueue:info(Queue, [messages])]])"
         )
         words = re.findall(r"[^\s\"]+", answer.removeprefix("{ok, ").removesuffix("}"))
-        return {name: int(count) for name, count in zip(words[::2], words[1::2]) if name.endswith(ending)}
+        return {name: int(count) for name, count in zip(words[::2], words[1::2])}
 
     def stop(self):
         if self.process.poll() is None:
