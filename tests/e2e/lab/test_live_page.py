@@ -248,6 +248,8 @@ def long_a_restarted_node_says_what_it_waits_for():
         assert "sequencer" in text_of(browser, "#title")
         while live.until()["step"] < 3:
             live.do("next")
+        # The sequencer answers a node's second request. It may have heard the first at the group's start.
+        live.do("kill sequencer", "start sequencer")
         live.do("kill node3", "start node3")
         live.until(lambda state: texts(state, "transit")[2] == ["x = 20"])
         live.do("let all")
