@@ -19,7 +19,7 @@
 
 /* ---- requests and replies as JSON ---- */
 
-/* The gRPC method of a client's command, such as "/kv.KvService/Set". */
+/* The gRPC method of a client's command, such as "/kv.KvService/Set". It follows from the command's name. */
 const char *kv_method(enum command_type type);
 
 /* A valid request. `key` points into the json_object that it was parsed with. */
