@@ -316,5 +316,13 @@ def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
         assert rows == [("14", "14", "holds"), ("8.5", "14", "violated")], rows
 
 
+# No sanitizer: short programs are linked with the libraries of the plain build.
+def long_a_class_of_short_programs_keeps_its_grades():
+    with saved(".", "2821ba57") as folder:
+        done = lab_in(folder, *"grade parte3 class --short --level catch-up --out grades".split())
+        assert done.returncode == 0, done
+        assert grades_in(f"{folder}/grades", "name", "points") == [("ana", "1"), ("beto", "0")]
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
