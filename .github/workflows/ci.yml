@@ -35,7 +35,7 @@ jobs:
     steps:
       - name: Install git and make
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the linters compare with the last release, and the tests build old ones
       - uses: ./.github/actions/toolchain
@@ -46,12 +46,13 @@ jobs:
       - run: .ci/run ${{ matrix.step }}
 
   # The last step of `.ci/run all`. It runs outside a container, because it needs the runner's Docker.
+  # It builds and starts one group, and so shows when a change of Debian's packages has broken the images.
   composition:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/toolchain
       - name: Check that Docker runs, because the test would skip itself otherwise
         run: docker info && docker compose version
@@ -66,13 +67,13 @@ jobs:
     steps:
       - name: Install git and make
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/toolchain
       - run: tools/setup build test languages windows
       - run: make lab
       - run: make windows
       - run: course/tests/e2e/ports/comparison.py prepare build/handout.zip
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: handout
           path: build/handout.zip
@@ -90,18 +91,18 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/download-artifact@v7
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           name: handout
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.12"
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: "17"
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: "26"
       - run: python course/tests/e2e/ports/comparison.py check handout.zip ${{ matrix.lab }}

@@ -22,7 +22,7 @@ jobs:
     steps:
       - name: Install git and make
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/toolchain
       - run: make page
       - uses: actions/upload-pages-artifact@v5

@@ -3,10 +3,10 @@ description: Makes GCC 16 and Node.js 26 the defaults. Debian 12 and Ubuntu 24.0
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v5
+    - uses: actions/setup-node@v7
       with:
         node-version: "26"
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         micromamba-root-path: /opt/gcc
         environment-name: "16"
