@@ -29,7 +29,7 @@ def make_image():
     """All parts share this step, because gcc is the largest package."""
     install = "apt-get update && apt-get install -y --no-install-recommends make gcc libc6-dev"
     try:
-        status, output = run("docker", "run", "--name", IMAGE, "debian:trixie-slim", "sh", "-c", install)
+        status, output = run("docker", "run", "--name", IMAGE, "debian:forky-slim", "sh", "-c", install)
         return check(
             "a container gets make and gcc",
             status == 0 and run("docker", "commit", IMAGE, IMAGE)[0] == 0,
@@ -47,7 +47,7 @@ def builds_alone(folder):
                 shutil.rmtree(path)
         script = (
             f"cp -r /clone /src && cd /src/{folder} && "
-            f"make CFLAGS=-O0 GCC_MIN=14 {name} && ../build/{name} --version"
+            f"make CFLAGS=-O0 {name} && ../build/{name} --version"
         )
         status, output = run(
             "docker", "run", "--rm", f"--volume={clone}:/clone:ro", IMAGE, "sh", "-c", script

@@ -27,7 +27,7 @@ IMAGES = {
 }
 
 CONTEXT_FILES = {
-    "context.Dockerfile": "FROM docker.io/library/debian:trixie-slim\nCOPY . /context\n",
+    "context.Dockerfile": "FROM docker.io/library/debian:forky-slim\nCOPY . /context\n",
     "context.yml": f"services: {{list: {{image: {IMAGE}, build: {{dockerfile: context.Dockerfile}}}}}}\n",
 }
 SOURCES = [f"{folder}/**/*.[chS]" for folder in ("common", "lab", "parte*", "paxos")]

@@ -296,8 +296,6 @@ class Student:
                 self.save(self.folder / "mutex.py", block)
             elif kind == "sh" and block != "make demo\nmake test\n":  # docker_lab.py runs the demo
                 assert "build/lab" not in block or re.search(f"`{lab}` (for|in place of) `build/lab`", readme)
-                if "`make` is optional" in readme:
-                    block = block.replace("make parte1 && ", "")
                 for line in block.splitlines():
                     self.type(line.replace("build/lab", lab))
                 if "cd parte1-multicast" in block:
