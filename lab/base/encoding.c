@@ -38,6 +38,18 @@ bool encoding_is_utf16(struct text bytes)
     return utf16_order(bytes) != NOT_UTF16;
 }
 
+bool encoding_has_utf16(struct text bytes)
+{
+    enum { CHARACTERS = 8 };
+    size_t alternating = 0; /* bytes that are NUL and not NUL in turn */
+
+    for (size_t i = 1; i < bytes.length && alternating < 2 * CHARACTERS; i++) {
+        bool alternates = (bytes.bytes[i] == '\0') != (bytes.bytes[i - 1] == '\0');
+        alternating = alternates ? alternating + 1 : 0;
+    }
+    return alternating == 2 * CHARACTERS;
+}
+
 static bool take_unit(struct text *rest, enum byte_order order, uint32_t *unit)
 {
     const unsigned char *bytes = (const unsigned char *)rest->bytes;

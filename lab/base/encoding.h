@@ -10,6 +10,9 @@ enum byte_order { NOT_UTF16, LOW_BYTE_FIRST, HIGH_BYTE_FIRST };
 enum byte_order utf16_order(struct text start);
 bool encoding_is_utf16(struct text bytes);
 
+/* Returns true if the bytes hold several ASCII characters in UTF-16, with or without a byte-order mark. */
+bool encoding_has_utf16(struct text bytes);
+
 /* Appends characters from `rest` as UTF-8, without byte-order marks and NUL. Stops in front of one that is
  * invalid or incomplete. */
 void utf16_convert(struct text *rest, enum byte_order order, struct buffer *out);

@@ -192,9 +192,11 @@ static bool place_numbers(const struct reader *reader)
         set_date(time, first, second, third);
     } else if (second > 12) {
         set_date(time, third, first, second);
+        time->shows_month_first = true;
     } else {
         set_date(time, third, second, first);
         time->is_ambiguous = first <= 12 && first != second;
+        time->shows_day_first = first > 12;
     }
     return reader->count == 0 || (reader->count == 3 && time->month > 0 && time->day > 0);
 }

@@ -19,8 +19,9 @@ struct written_time {
     int year, month, day; /* each is 0 if the text lacks it; a year may have only two digits */
     int hour, minute, second, microsecond;
 
-    bool is_ambiguous; /* as in 01/02/2026, which is read with the day first */
-    bool has_am_or_pm; /* `hour` is from 0 to 23 in any case */
+    bool is_ambiguous;                       /* as in 01/02/2026, which is read with the day first */
+    bool shows_day_first, shows_month_first; /* as in 13/01/2026, and in 01/13/2026 */
+    bool has_am_or_pm;                       /* `hour` is from 0 to 23 in any case */
 
     enum { ZONE_ABSENT, ZONE_KNOWN, ZONE_UNKNOWN } zone; /* unknown: a word such as EST follows the time */
     long east_s;                                         /* the offset of a known zone */

@@ -1,6 +1,6 @@
-/* Finds the runs in files that contain several. */
+#include "lab/history/history_runs.h"
+
 #include "common/memory.h"
-#include "lab/history/history.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -23,6 +23,7 @@ struct grouping {
     uint32_t *joined_to; /* by incarnation: a union-find forest, in which a root is the first of its group */
     size_t *run_of;      /* by root: the run of its group */
     int64_t *start_us;   /* by run */
+    size_t run_count;
 };
 
 /* ---- groups ---- */
@@ -160,8 +161,6 @@ static size_t number_runs(struct grouping *grouping)
     return runs;
 }
 
-/* ---- positions in the files ---- */
-
 /* True if the logs may contain several runs: some process started again. The lab's own logs always contain
  * one run. */
 static bool may_hold_several(const struct history *history)
@@ -178,84 +177,195 @@ static bool may_hold_several(const struct history *history)
     return again;
 }
 
-/* Records that this line belongs to `run`. Neither that run nor an earlier one can begin after the line. */
-static void include_line(struct history_runs *runs, size_t run, struct line_place place)
+/* ---- positions in the files ---- */
+
+static bool is_before(struct line_place one, struct line_place other)
 {
-    for (size_t i = 0; i <= run; i++) {
-        struct line_place *start = &runs->starts[i * runs->sources + place.source];
-        if (place.offset < start->offset) {
-            *start = place;
-        }
-    }
+    return one.source != other.source ? one.source < other.source : one.number < other.number;
 }
 
-static void find_starts(const struct grouping *grouping, struct history_runs *runs)
+static size_t find_run_at(const struct grouping *grouping, int64_t time_us)
+{
+    size_t run = grouping->run_count - 1;
+
+    while (run > 0 && time_us < grouping->start_us[run]) {
+        run--;
+    }
+    return run;
+}
+
+/* A client has no incarnations, so its lines belong to the run of their time. An answer belongs to that of
+ * its request. A client may start before the nodes, so its first lines belong to the run of its next line. */
+static size_t find_clients_run(const struct grouping *grouping, const struct event *line, size_t next_run)
+{
+    const struct operation *request = history_operation_of(grouping->history, line->command);
+
+    if (line->kind == EVENT_START || line->kind == EVENT_READY || line->kind == EVENT_CONNECT) {
+        return next_run;
+    }
+    if (line->kind == EVENT_COMPLETE && request != NULL) {
+        return find_run_at(grouping, history_time(grouping->history, request->invoke));
+    }
+    return find_run_at(grouping, line->wall_us);
+}
+
+/* The lines of a file from the first event of a run to its last one. */
+struct span {
+    struct line_place first;
+    uint32_t last; /* a line number; 0 if the file has no event of the run */
+};
+
+static void span_include(struct span *span, struct line_place place)
+{
+    if (span->last == 0 || place.number < span->first.number) {
+        span->first = place;
+    }
+    span->last = MAX(span->last, place.number);
+}
+
+/* Gives each run its part of the process's lines, from the last line to the first. A line without an event
+ * stays with the line above it. `spans` is indexed by file and run. */
+static void divide_process(const struct grouping *grouping, uint32_t number, struct run_lines *runs,
+                           struct span *spans)
 {
     const struct history *history = grouping->history;
+    const struct process *process = &history->processes[number];
+    const struct incarnation *incarnation = process->last_incarnation;
+    struct line_place end = {.source = UINT32_MAX};
+    struct line_place first = end;
+    size_t run = grouping->run_count - 1;
 
-    for (uint32_t incarnation = 0; incarnation < history->incarnation_count; incarnation++) {
-        const struct event *first = &history->events[history->incarnations[incarnation].events[0]];
-        include_line(runs, grouping->run_of[find_root(grouping, incarnation)], first->place);
-    }
-    for (size_t i = 0; i < history->operation_count; i++) { /* a request belongs to the run of its time */
-        const struct event *asked = &history->events[history->operations[i].invoke];
-        size_t run = runs->count - 1;
-        while (run > 0 && asked->wall_us < grouping->start_us[run]) {
-            run--;
+    for (size_t i = process->event_count; i-- > 0;) {
+        const struct event *line = &history->events[process->events[i]];
+        size_t own;
+        if (incarnation != NULL) {
+            incarnation -= &process->events[i] < incarnation->events;
+            own = grouping->run_of[find_root(grouping, (uint32_t)(incarnation - history->incarnations))];
+        } else {
+            own = find_clients_run(grouping, line, run);
         }
-        include_line(runs, run, asked->place);
+        if (own < run) {
+            runs[run].processes[number] = (struct process_part){first, end};
+            end = first;
+            run = own;
+        }
+        first = line->place;
+        span_include(&spans[first.source * grouping->run_count + run], first);
+    }
+    runs[run].processes[number] = (struct process_part){.end = end};
+}
+
+/* True if the events of several runs alternate in the file, or if the file has no event. */
+static bool is_mixed(const struct span *spans, size_t count)
+{
+    uint32_t last = 0;
+
+    for (const struct span *span = spans; span < spans + count; span++) {
+        if (span->last > 0 && span->first.number < last) {
+            return true;
+        }
+        last = MAX(last, span->last);
+    }
+    return last == 0;
+}
+
+/* Cuts the file in front of each later run's first event. In a mixed file, a line that cannot be read may
+ * belong to any run, so each run gets all of it. */
+static void divide_file(struct run_lines *runs, size_t count, size_t source, const struct span *spans)
+{
+    bool mixed = is_mixed(spans, count);
+    struct file_part *previous = NULL;
+
+    for (size_t run = 0; run < count; run++) {
+        if (!mixed && spans[run].last == 0) {
+            continue;
+        }
+        struct file_part *part = &runs[run].files[source];
+        *part = file_part_whole();
+        part->is_mixed = mixed;
+        if (!mixed && previous != NULL) {
+            part->first = spans[run].first;
+            previous->end = part->first.offset;
+        }
+        previous = part;
     }
 }
 
-/* Removes runs without lines. They appear if a file has the logs of several containers one after another. */
-static void drop_empty(struct history_runs *runs)
+static struct run_lines *add_run(struct history_runs *runs, size_t sources, int64_t start_us)
 {
-    size_t row = runs->sources;
-    size_t kept = 0;
+    struct run_lines *run = memory_add(runs->items, runs->count, runs->capacity);
 
-    for (size_t run = 0; run < runs->count; run++) {
-        const struct line_place *starts = &runs->starts[run * row];
-        bool empty = true;
-        for (size_t i = 0; i < row; i++) {
-            empty &= starts[i].offset == starts[row + i].offset && starts[i].number == starts[row + i].number;
-        }
-        if (!empty) {
-            memmove(&runs->starts[kept++ * row], starts, row * sizeof *starts);
+    *run = (struct run_lines){.start_us = start_us,
+                              .number = (uint32_t)runs->count - 1,
+                              .files = memory_new_zeroed(sources, sizeof *run->files)};
+    return run;
+}
+
+static void add_several_runs(const struct grouping *grouping, size_t sources, struct history_runs *runs)
+{
+    const struct history *history = grouping->history;
+    struct span *spans = memory_new_zeroed(sources * grouping->run_count, sizeof *spans);
+
+    for (size_t i = 0; i < grouping->run_count; i++) {
+        struct run_lines *run = add_run(runs, sources, grouping->start_us[i]);
+        run->processes = memory_new_zeroed(history->process_count, sizeof *run->processes);
+        for (uint32_t p = 0; p < history->process_count; p++) {
+            names_number(&run->process_names, history_process_name(history, p));
         }
     }
-    memmove(&runs->starts[kept * row], &runs->starts[runs->count * row], row * sizeof *runs->starts);
-    runs->count = kept;
+    struct run_lines *added = &runs->items[runs->count - grouping->run_count];
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        divide_process(grouping, p, added, spans);
+    }
+    for (size_t source = 0; source < sources; source++) {
+        divide_file(added, grouping->run_count, source, &spans[source * grouping->run_count]);
+    }
+    free(spans);
 }
 
 void history_find_runs(const struct history *history, size_t sources, struct history_runs *runs)
 {
     size_t incarnations = history->incarnation_count;
-    struct grouping grouping = {.history = history};
+    struct grouping grouping = {.history = history,
+                                .joined_to = memory_new(incarnations * sizeof *grouping.joined_to),
+                                .run_of = memory_new(incarnations * sizeof *grouping.run_of),
+                                .groups = memory_new(incarnations * sizeof *grouping.groups),
+                                .start_us = memory_new(incarnations * sizeof *grouping.start_us)};
 
-    *runs = (struct history_runs){.count = 1, .sources = sources};
-    if (!may_hold_several(history)) {
-        return;
+    if (may_hold_several(history)) {
+        make_groups(&grouping);
+        grouping.run_count = number_runs(&grouping);
     }
-    grouping.joined_to = memory_new(incarnations * sizeof *grouping.joined_to);
-    grouping.run_of = memory_new(incarnations * sizeof *grouping.run_of);
-    grouping.groups = memory_new(incarnations * sizeof *grouping.groups);
-    grouping.start_us = memory_new(incarnations * sizeof *grouping.start_us);
-    make_groups(&grouping);
-    runs->count = number_runs(&grouping);
-    runs->starts = memory_new((runs->count + 1) * sources * sizeof *runs->starts);
-    for (size_t i = 0; i < (runs->count + 1) * sources; i++) {
-        runs->starts[i] = (struct line_place){.offset = UINT64_MAX};
+    if (grouping.run_count > 1) {
+        add_several_runs(&grouping, sources, runs);
+    } else {
+        struct run_lines *run =
+            add_run(runs, sources, history->event_count > 0 ? history_time(history, 0) : 0);
+        for (size_t source = 0; source < sources; source++) {
+            run->files[source] = file_part_whole();
+        }
     }
-    find_starts(&grouping, runs);
-    drop_empty(runs);
     free(grouping.joined_to);
     free(grouping.run_of);
     free(grouping.groups);
     free(grouping.start_us);
 }
 
+bool run_lines_include(const struct run_lines *run, struct text process, struct line_place place)
+{
+    uint32_t number = names_find(&run->process_names, process);
+
+    return number == NAMES_NONE ||
+           (!is_before(place, run->processes[number].first) && is_before(place, run->processes[number].end));
+}
+
 void history_runs_free(struct history_runs *runs)
 {
-    free(runs->starts);
+    for (struct run_lines *run = runs->items; run < runs->items + runs->count; run++) {
+        free(run->files);
+        names_free(&run->process_names);
+        free(run->processes);
+    }
+    free(runs->items);
     *runs = (struct history_runs){0};
 }

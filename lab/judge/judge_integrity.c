@@ -118,17 +118,52 @@ static void explain_altered(struct verdict *verdict, uint32_t second)
                         "timestamp, or an acknowledgement that was copied from a command"));
 }
 
-/* Counts each altered command once, although many lines may contradict its first. */
-static void find_altered(const struct history *history, bool *is_counted, struct verdict *verdict)
+/* A client may reuse an id for another command, which Paxos then refuses. Sets `is_settled` for each such id
+ * if all nodes delivered the same one of the commands that were sent with it. */
+static void find_refusals(const struct history *history, bool *is_settled)
 {
+    bool *is_altered = memory_new_zeroed(history->command_count, sizeof *is_altered);
+
+    for (uint32_t e = 0; e < history->event_count; e++) {
+        const struct event *line = &history->events[e];
+        const struct command_record *command =
+            line->command != HISTORY_NONE ? &history->commands[line->command] : NULL;
+        if (command == NULL || !command->is_refused || command->delivery == HISTORY_NONE) {
+            continue;
+        }
+        bool is_as_delivered = commands_have_same_fields(history_command_at(history, e),
+                                                         history_command_at(history, command->delivery));
+        is_settled[line->command] |= is_as_delivered && (line->kind == EVENT_SEND || command->sends == 0);
+        is_altered[line->command] |= !is_as_delivered && line->kind == EVENT_DELIVER;
+    }
+    for (size_t c = 0; c < history->command_count; c++) {
+        is_settled[c] &= !is_altered[c];
+    }
+    free(is_altered);
+}
+
+/* Counts each id once, although many lines may contradict its first. Returns how many of them are two
+ * commands: a node has discarded the second as a repeat. */
+static uint64_t find_altered(const struct history *history, bool *is_counted, struct verdict *verdict)
+{
+    uint64_t reused = 0;
+
+    if (history->variant_count > 0) {
+        find_refusals(history, is_counted);
+    }
     for (size_t i = 0; i < history->variant_count; i++) {
         uint32_t line = history->variants[i].first_event;
         uint32_t command = history->events[line].command;
-        if (!is_counted[command] && verdict_break(verdict)) {
-            explain_altered(verdict, line);
+        if (is_counted[command]) {
+            continue;
         }
         is_counted[command] = true;
+        reused += history->events[line].kind == EVENT_DISCARD;
+        if (verdict_break(verdict)) {
+            explain_altered(verdict, line);
+        }
     }
+    return reused;
 }
 
 void judge_no_creation(struct judging *judging, struct verdict *verdict)
@@ -136,8 +171,8 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
     const struct history *history = judging->history;
     uint64_t unlogged = 0; /* send lines are not numbered, so a lost one leaves no trace */
     bool *is_counted = memory_new_zeroed(history->command_count + 1, sizeof *is_counted);
+    uint64_t reused = find_altered(history, is_counted, verdict);
 
-    find_altered(history, is_counted, verdict);
     for (uint32_t c = 0; c < history->command_count; c++) {
         const struct command_record *command = &history->commands[c];
         if (command->delivery == HISTORY_NONE || command->operation != HISTORY_NONE ||
@@ -160,7 +195,10 @@ void judge_no_creation(struct judging *judging, struct verdict *verdict)
         }
     }
     free(is_counted);
-    if (verdict->count > 0) {
+    if (reused > 0 && reused == verdict->count) {
+        verdict_count(verdict, reused, "%" PRIu64 " id belongs to two different commands",
+                      "%" PRIu64 " ids each belong to two different commands");
+    } else if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,
                       "%" PRIu64 " command was altered, or delivered without being sent",
                       "%" PRIu64 " commands were altered, or delivered without being sent");

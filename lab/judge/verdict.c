@@ -4,6 +4,7 @@
 void verdict_doubt_with(struct verdict *verdict, const char *reason, const struct sentence_part *parts)
 {
     verdict->outcome = OUTCOME_UNKNOWN;
+    verdict->is_untested = false;
     verdict->count = verdict->evidence_count = verdict->doubt_at = 0;
     buffer_clear(&verdict->explanation);
     buffer_clear(&verdict->finding);

@@ -102,6 +102,28 @@ static void unpack(struct log_rewrite *rewrite)
 
 /* ---- encodings ---- */
 
+/* Returns true if a program has appended lines in another encoding to a file in UTF-16. Such a line has a row
+ * of ASCII bytes in front of its line feed. In UTF-16, a NUL is next to each line feed. */
+static bool has_narrow_lines(int descriptor)
+{
+    enum { ROW_MIN = 16 }; /* bytes */
+    size_t row = 0;
+    bool ends_row = false;
+    char block[BLOCK];
+    ssize_t length;
+
+    for (off_t at = 0; (length = pread(descriptor, block, BLOCK, at)) > 0; at += length) {
+        for (const char *c = block; c < block + length; c++) {
+            if (ends_row && *c != '\0') {
+                return true;
+            }
+            ends_row = *c == '\n' && row >= ROW_MIN;
+            row = (*c >= ' ' && *c <= '~') || *c == '\r' ? row + 1 : 0;
+        }
+    }
+    return ends_row;
+}
+
 /* Replaces half of a surrogate pair by U+FFFD. */
 static void decode_utf16(struct log_rewrite *log)
 {
@@ -176,6 +198,12 @@ int log_make_plain(int descriptor, const char *path, struct error *error)
         convert(&log, unpack);
     }
     refuse_binary(&log);
+    if (log.code == 0 && encoding_is_utf16(*start) && has_narrow_lines(descriptor)) {
+        log.code = error_set(error, ERROR_FILE,
+                             "%s has two encodings: it begins in UTF-16, as PowerShell's > writes it, and "
+                             "continues in another; save each part in a file of its own",
+                             path);
+    }
     if (encoding_is_utf16(*start)) {
         convert(&log, decode_utf16);
     }

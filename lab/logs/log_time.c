@@ -6,12 +6,19 @@
 #define DEFAULT_YEAR  2000 /* syslog writes no year; this one has a 29 February */
 #define DATELESS_YEAR 1970
 
-/* Decides what the text leaves open. Each line of a log gets the same decisions, so their order is right. */
-static bool convert(struct written_time time, int64_t *wall_us)
+bool date_habits_differ(struct date_habits earlier, struct date_habits later)
 {
+    return later.has_ambiguous &&
+           (earlier.has_day_first != later.has_day_first || earlier.has_month_first != later.has_month_first);
+}
+
+/* Decides what the text leaves open. Each line of a log gets the same decisions, so their order is right. */
+static bool convert(struct written_time time, struct date_habits habits, int64_t *wall_us)
+{
+    bool is_american = habits.has_month_first || (time.has_am_or_pm && !habits.has_day_first);
     time_t seconds;
 
-    if (time.is_ambiguous && time.has_am_or_pm) { /* an American program writes the month first */
+    if (time.is_ambiguous && is_american) {
         int month = time.day;
         time.day = time.month;
         time.month = month;
@@ -39,7 +46,7 @@ static bool is_counter(struct text text)
            (text.length == 0 || text_to_int(text, 0, INT64_MAX, &number));
 }
 
-enum log_time_kind log_time_read(struct text text, int64_t *wall_us)
+enum log_time_kind log_time_read(struct text text, struct date_habits *habits, int64_t *wall_us)
 {
     struct written_time time;
 
@@ -49,10 +56,14 @@ enum log_time_kind log_time_read(struct text text, int64_t *wall_us)
     if (is_counter(text_trim(text))) {
         return LOG_TIME_COUNTER;
     }
-    if (written_time_read(text, &time) && convert(time, wall_us)) {
-        return LOG_TIME_OF_CLOCK;
+    if (!written_time_read(text, &time) || !convert(time, *habits, wall_us)) {
+        return LOG_TIME_UNKNOWN;
     }
-    return LOG_TIME_UNKNOWN;
+    habits->has_ambiguous |= time.is_ambiguous;
+    habits->has_day_first |= time.shows_day_first;
+    habits->has_month_first |= time.shows_month_first;
+    bool has_both_orders = habits->has_day_first && habits->has_month_first;
+    return time.is_ambiguous && has_both_orders ? LOG_TIME_AMBIGUOUS : LOG_TIME_OF_CLOCK;
 }
 
 void log_time_write(struct buffer *out, int64_t wall_us)

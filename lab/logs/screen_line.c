@@ -1,18 +1,19 @@
 #include "lab/logs/screen_line.h"
 
 #include "common/base/uuid.h"
+#include "common/base/words.h"
 #include "common/log/log_screen.h"
 #include "common/memory.h"
 #include "common/message.h"
 #include "common/system/clock.h"
 #include "lab/logs/log_pairs.h"
 
+#include <ctype.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
-#define PREFIX_MAX 200 /* bytes in front of the time, such as a container's name */
 #define DAY_US     (INT64_C(86400) * 1000000)
 #define DATE_SHAPE "0000-00-00T"
+#define TIME_SHAPE "00:00:00.000"
 #define ZONE_SHAPE "+00:00"
 
 #define COMMAND_EVENTS "submit send receive hold discard deliver invoke complete"
@@ -39,48 +40,96 @@ static bool has_shape(struct text text, const char *shape)
     return skip_shape(&text, shape);
 }
 
-/* True if the text begins with a time, a node and an event. */
-static bool begins_line(struct text text)
+static bool is_short_id(struct text id)
+{
+    for (size_t i = 0; i < id.length; i++) {
+        if (text_hex_digit(id.bytes[i]) < 0) {
+            return false;
+        }
+    }
+    return id.length == LOG_SHORT_ID_LENGTH;
+}
+
+/* Returns the event if the text begins with a time, a node and an event. Otherwise returns no text. */
+static struct text find_event(struct text text)
 {
     bool is_dated = skip_shape(&text, DATE_SHAPE);
 
-    if (!skip_shape(&text, "00:00:00.000")) {
-        return false;
+    if (!skip_shape(&text, TIME_SHAPE)) {
+        return (struct text){0};
     }
     skip_shape(&text, "000");
     if (is_dated && !skip_shape(&text, ZONE_SHAPE) && !skip_shape(&text, "-00:00")) {
-        return false;
+        return (struct text){0};
     }
     if (!text_skip(&text, " ") || text_take(&text, ' ').length == 0) {
-        return false;
+        return (struct text){0};
     }
-    return text.length > 0 && text.bytes[0] >= 'a' && text.bytes[0] <= 'z';
+    bool is_word = text.length > 0 && text.bytes[0] >= 'a' && text.bytes[0] <= 'z';
+    return is_word ? text_take(&text, ' ') : (struct text){0};
 }
 
+/* True where an object or a line of version 1 begins. A later time is one of its values. */
+static bool begins_other_form(struct text text)
+{
+    return has_shape(text, "{\"") || has_shape(text, "{'") || has_shape(text, "{ ") ||
+           has_shape(text, " [node=");
+}
+
+/* A prefix may also begin with a time and two words, as in "10:00:00.123 node1 stdout". So a later beginning
+ * replaces an earlier one, unless a command or a value of the earlier one is between them. */
 struct text screen_line_find(struct text line)
 {
-    for (size_t i = 0; i < MIN(line.length, PREFIX_MAX); i++) {
-        struct text rest = {line.bytes + i, line.length - i};
-        if (has_shape(rest, "{") || has_shape(rest, "[node=")) {
-            break; /* a later time is a value in a line of another form */
+    struct text found = {0};
+
+    for (struct text rest = line; rest.length > 0; rest = (struct text){rest.bytes + 1, rest.length - 1}) {
+        char c = rest.bytes[0];
+        if (begins_other_form(rest) || (found.length > 0 && (c == '"' || c == '='))) {
+            break;
         }
-        if (begins_line(rest)) {
-            return text_trim(rest);
+        struct text event = isdigit((unsigned char)c) ? find_event(rest) : (struct text){0};
+        if (event.length > 0) {
+            found = rest;
+            if (text_is_one_of(event, COMMAND_EVENTS)) {
+                break;
+            }
         }
     }
-    return (struct text){0};
+    return text_trim(found);
 }
 
-/* A terminal echoes what a user types, and GET prints a value. True if the time may be part of such a text.
- * The prefixes of Compose, of Docker and of the journal end in "| ", "Z " and ": ". */
-static bool may_be_typed(struct text line, struct text own)
+/* Returns the text after the first occurrence of the shape, or no text. */
+static struct text after_shape(struct text text, const char *shape)
 {
-    struct text before = {line.bytes, (size_t)(own.bytes - line.bytes)};
+    while (text.length > 0 && !skip_shape(&text, shape)) {
+        text = (struct text){text.bytes + 1, text.length - 1};
+    }
+    return text;
+}
 
-    if (text_trim(before).length == 0) {
+static bool has_short_id(struct text text)
+{
+    while ((text = after_shape(text, ":")).length >= LOG_SHORT_ID_LENGTH) {
+        char next = text.length > LOG_SHORT_ID_LENGTH ? text.bytes[LOG_SHORT_ID_LENGTH] : ' ';
+        if (is_short_id((struct text){text.bytes, LOG_SHORT_ID_LENGTH}) && !isalnum((unsigned char)next) &&
+            next != '-') {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool screen_line_is_garbled(struct text line)
+{
+    struct text rest = line;
+
+    if (!text_contains(line, text_of("deliver")) || text_contains(line, text_of("[node="))) {
         return false;
     }
-    return own.bytes[-1] == '"' || (own.bytes[-1] == ' ' && strchr("|Z:", own.bytes[-2]) == NULL);
+    struct text unquoted = text_take(&rest, '"');
+    struct text command = after_shape(after_shape(text_take(&unquoted, '{'), TIME_SHAPE), "deliver");
+    bool has_command = text_contains(command, text_of("SET")) || after_shape(command, "#0").length > 0;
+    return has_command && has_short_id(line);
 }
 
 /* ---- converting it to JSON ---- */
@@ -117,16 +166,6 @@ static bool has_bare_word(struct text rest)
     struct text word = text_take(&rest, ' ');
 
     return word.length > 0 && word.bytes[0] != '"' && memchr(word.bytes, '=', word.length) == NULL;
-}
-
-static bool is_short_id(struct text id)
-{
-    for (size_t i = 0; i < id.length; i++) {
-        if (text_hex_digit(id.bytes[i]) < 0) {
-            return false;
-        }
-    }
-    return id.length == LOG_SHORT_ID_LENGTH;
 }
 
 /* Converts an id. One in quotes is not a UUID, and is never shortened. */
@@ -247,6 +286,48 @@ static void restore_date(struct screen_lines *screen, struct screen_node *node, 
     record->wall_us = node->midnight_us + of_day_us;
 }
 
+/* ---- values that look like log lines ----
+ *
+ * A terminal echoes a typed value, and GET prints it. The text in front of it then looks like any prefix. */
+
+static void note_value(struct screen_lines *screen, struct text value)
+{
+    if (value.length > strlen(TIME_SHAPE) && memchr(value.bytes, ':', value.length) != NULL &&
+        screen_line_find(value).length > 0 && !text_contains(buffer_text(&screen->values), value)) {
+        buffer_add_text(&screen->values, value);
+        screen->needs_second_pass = true;
+    }
+}
+
+static bool has_open_quote(struct text prefix)
+{
+    bool is_open = false;
+
+    for (size_t i = 0; i < prefix.length; i++) {
+        is_open ^= prefix.bytes[i] == '"';
+    }
+    return is_open;
+}
+
+static bool has_typed_set(struct text prefix)
+{
+    while (prefix.length > 0) {
+        if (text_is_caseless(text_take(&prefix, ' '), "SET")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A short program prints its line behind the command that its user is still typing. True if the record
+ * continues the screen of the node that printed the previous line. */
+static bool interrupts_typing(const struct screen_lines *screen, const struct screen_node *node,
+                              const struct log_record *record)
+{
+    return node != NULL && node == &screen->nodes[screen->last_node] && !has_shape(record->ts, DATE_SHAPE) &&
+           record->wall_us >= node->of_day_us;
+}
+
 /* ---- the line ---- */
 
 static struct screen_node *find_node(const struct screen_lines *screen, struct text name)
@@ -276,32 +357,50 @@ static bool is_own_line(const struct log_record *record, struct text event, bool
 enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text line, struct text own,
                                     struct log_record *record)
 {
-    struct screen_lines *screen = &reader->screen;
-    bool is_doubtful = may_be_typed(line, own);
+    struct screen_lines *screen = &reader->dialect.screen;
+    struct text prefix = {line.bytes, (size_t)(own.bytes - line.bytes)};
+    struct text rest = own;
+    struct text time = text_take(&rest, ' ');
+    struct text name = text_take(&rest, ' ');
+    struct text event = text_take(&rest, ' ');
+    struct text head = {own.bytes, (size_t)(event.bytes + event.length - own.bytes)};
+    struct screen_node *node = find_node(screen, name);
+    bool has_usual_prefix = prefix.length == (node != NULL ? node->prefix_length : 0);
     bool has_command = false;
 
+    /* A user may have pasted a real line as a value. The real one has the prefix of the node's other lines.
+     */
+    if (!has_usual_prefix && text_contains(buffer_text(&screen->values), head)) {
+        return LOG_LINE_FOREIGN;
+    }
     buffer_clear(&reader->json);
-    add_piece(&reader->json, "ts", text_take(&own, ' '));
-    struct text name = text_take(&own, ' ');
+    add_piece(&reader->json, "ts", time);
     add_piece(&reader->json, "node", name);
-    struct text event = text_take(&own, ' ');
-    bool is_valid = convert_event(&reader->json, event, own, &has_command);
+    bool is_valid = convert_event(&reader->json, event, rest, &has_command);
     buffer_add_char(&reader->json, '}');
     is_valid = is_valid && json_object_read(&reader->object, buffer_text(&reader->json), NULL) == 0 &&
                log_record_fill(reader, (struct text){0}, record) == LOG_LINE_RECORD &&
                text_equal(record->node, name) && restore_fields(&reader->object, has_command, record);
 
-    struct screen_node *node = find_node(screen, name);
-    if (is_doubtful && !(is_valid && has_command && node != NULL)) {
-        return LOG_LINE_FOREIGN;
-    }
-    if (node == NULL && !(is_valid && is_own_line(record, event, has_command))) {
+    bool is_own = is_valid ? is_own_line(record, event, has_command) : screen_line_is_garbled(own);
+    if (node == NULL && !is_own) {
         screen->needs_second_pass = true;
         return LOG_LINE_FOREIGN;
     }
-    if (!is_valid) {
-        screen->damaged_width = MAX(screen->damaged_width, text_width(line));
-        screen->needs_second_pass = true;
+    /* A report may mention an event: "At 10:00:00.123 node1 delivered the write". */
+    bool has_own_event = is_valid ? text_equal(record->event, event)
+                                  : text_is_one_of(event, COMMAND_EVENTS " start stop recover");
+    if (!has_own_event && !has_usual_prefix && !is_own) {
+        return LOG_LINE_FOREIGN;
+    }
+    bool is_behind_set = has_typed_set(prefix);
+    bool may_be_value =
+        is_behind_set ? !(is_valid && interrupts_typing(screen, node, record)) : has_open_quote(prefix);
+    if (may_be_value) {
+        reader->flaw = N_("may be a log line, or a value that a user typed: delete what is in front of its "
+                          "time, or else the whole line");
+    }
+    if (may_be_value || !is_valid) {
         return LOG_LINE_DAMAGED;
     }
     if (node == NULL) {
@@ -309,22 +408,24 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
         *node = (struct screen_node){0};
         text_copy(node->name, sizeof node->name, name);
     }
+    screen->last_node = (size_t)(node - screen->nodes);
+    node->prefix_length = prefix.length;
+    note_value(screen, record->value);
     restore_date(screen, node, record);
-    /* A line that was cut in its last pairs still parses. It is as wide as the other lines that were cut. */
-    return screen->cut_width > 0 && text_width(line) == screen->cut_width ? LOG_LINE_DAMAGED
-                                                                          : LOG_LINE_RECORD;
+    return LOG_LINE_RECORD;
 }
 
 void screen_lines_rewind(struct screen_lines *screen)
 {
     for (size_t i = 0; i < screen->node_count; i++) {
         screen->nodes[i].has_day = false;
+        screen->nodes[i].prefix_length = 0;
     }
-    screen->cut_width = screen->damaged_width;
 }
 
 void screen_lines_free(struct screen_lines *screen)
 {
     free(screen->nodes);
+    buffer_free(&screen->values);
     *screen = (struct screen_lines){0};
 }

@@ -12,8 +12,13 @@ void report_print_subject(struct page *page);
 /* Prints a headline if the service stopped, clients gave up, or a subscriber missed posts. */
 void report_print_outage(struct page *page);
 
-/* Prints one sentence: the replicas agree, they differ, or the logs cannot tell. Returns false, and prints
- * nothing, if the logs are not about replicas. */
+/* Returns the verdict on whether the replicas agree, or NULL if the logs are not about replicas. */
+const struct verdict *report_find_agreement(const struct report *report);
+
+/* Appends that verdict as one sentence: the replicas agree, they differ, or the logs cannot tell. */
+void report_describe_answer(const struct report *report, struct buffer *out);
+
+/* Prints that sentence. Returns false, and prints nothing, if there is no such verdict. */
 bool report_print_answer(struct page *page);
 
 /* Prints the counts, the clients' results and the lab's interventions. */
@@ -27,6 +32,11 @@ void report_print_verdicts(struct page *page);
 
 /* The colour of a verdict's sign. */
 enum style report_style_of(const struct report *report, enum guarantee guarantee);
+
+/* ---- report_screen.c ---- */
+
+/* The rows of the terminal that one screen may use. */
+size_t report_screen_rows(FILE *out);
 
 /* ---- report_tables.c ---- */
 

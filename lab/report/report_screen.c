@@ -94,13 +94,16 @@ static void print_counterexample(struct page *page, enum guarantee chosen, enum 
 
 /* ---- verdicts that share a line ---- */
 
-/* Returns an empty text if the screen has no room for the finding. */
+/* If the screen has no room for the finding, it says only that a ✓ was not tested. */
 static struct text finding_of(const struct verdict *verdict, enum brevity brevity)
 {
     static const enum brevity grouped_from[] = {
         [OUTCOME_HOLDS] = GROUP_HELD, [OUTCOME_VIOLATED] = GROUP_VIOLATED, [OUTCOME_UNKNOWN] = GROUP_UNKNOWN};
 
-    return brevity < grouped_from[verdict->outcome] ? buffer_text(&verdict->finding) : text_of("");
+    if (brevity < grouped_from[verdict->outcome]) {
+        return buffer_text(&verdict->finding);
+    }
+    return text_of(verdict->is_untested ? _("not tested") : "");
 }
 
 /* Replaces `out` by the words that follow a guarantee's title, and returns them. They may be empty. */
@@ -280,14 +283,19 @@ static struct layout choose_layout(const struct page *page, size_t rows, struct 
     return layout;
 }
 
+size_t report_screen_rows(FILE *out)
+{
+    size_t height = terminal_size(fileno(out)).rows;
+
+    return MAX(height, SCREEN_ROWS_MIN) - 1; /* the shell's prompt needs the last one */
+}
+
 void report_screen(const struct report *report, FILE *out, bool colour, struct text footer)
 {
     struct page page = page_on(out, colour);
-    size_t height = terminal_size(fileno(out)).rows;
-    size_t rows = MAX(height, SCREEN_ROWS_MIN) - 1; /* the shell's prompt needs the last one */
 
     page.report = report;
-    print_screen(&page, choose_layout(&page, rows, footer));
+    print_screen(&page, choose_layout(&page, report_screen_rows(out), footer));
     fflush(out);
     buffer_free(&page.scratch);
 }

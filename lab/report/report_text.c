@@ -303,30 +303,49 @@ static void describe_agreement(const struct report *report, enum guarantee guara
                                                                   : "");
 }
 
+static enum guarantee guarantee_of_agreement(const struct judgement *judgement)
+{
+    return judgement->first == GUARANTEE_KEPT ? GUARANTEE_EQUAL : GUARANTEE_CONVERGENCE;
+}
+
+const struct verdict *report_find_agreement(const struct report *report)
+{
+    const struct judgement *judgement = &report->judgement;
+    enum guarantee guarantee = guarantee_of_agreement(judgement);
+
+    return judgement_why_unjudged(judgement, guarantee).bytes == NULL ? &judgement->verdicts[guarantee]
+                                                                      : NULL;
+}
+
+void report_describe_answer(const struct report *report, struct buffer *out)
+{
+    enum guarantee guarantee = guarantee_of_agreement(&report->judgement);
+    const struct verdict *verdict = &report->judgement.verdicts[guarantee];
+
+    if (verdict->outcome == OUTCOME_HOLDS) {
+        describe_agreement(report, guarantee, out);
+    } else if (verdict->outcome == OUTCOME_UNKNOWN) {
+        buffer_add_string(out, _("The logs cannot tell whether the replicas agree"));
+    } else {
+        buffer_add_string(out, _("The replicas differ: "));
+        if (guarantee == GUARANTEE_CONVERGENCE) {
+            report_describe_difference(report, out);
+        } else {
+            buffer_add_text(out, buffer_text(&verdict->explanation));
+        }
+    }
+    buffer_add_char(out, '.');
+}
+
 bool report_print_answer(struct page *page)
 {
-    const struct judgement *judgement = &page->report->judgement;
-    enum guarantee guarantee = judgement->first == GUARANTEE_KEPT ? GUARANTEE_EQUAL : GUARANTEE_CONVERGENCE;
-    const struct verdict *verdict = &judgement->verdicts[guarantee];
     struct buffer *line = &page->scratch;
 
-    if (judgement_why_unjudged(judgement, guarantee).bytes != NULL) {
+    if (report_find_agreement(page->report) == NULL) {
         return false;
     }
     buffer_clear(line);
-    if (verdict->outcome == OUTCOME_HOLDS) {
-        describe_agreement(page->report, guarantee, line);
-    } else if (verdict->outcome == OUTCOME_UNKNOWN) {
-        buffer_add_string(line, _("The logs cannot tell whether the replicas agree"));
-    } else {
-        buffer_add_string(line, _("The replicas differ: "));
-        if (guarantee == GUARANTEE_CONVERGENCE) {
-            report_describe_difference(page->report, line);
-        } else {
-            buffer_add_text(line, buffer_text(&verdict->explanation));
-        }
-    }
-    buffer_add_char(line, '.');
+    report_describe_answer(page->report, line);
     fputs("  ", page->out);
     page_set_style(page, STYLE_STRONG);
     page_print_line(page, buffer_text(line), 2, 4);
@@ -370,8 +389,9 @@ enum style report_style_of(const struct report *report, enum guarantee guarantee
     static const enum style styles[] = {
         [OUTCOME_HOLDS] = STYLE_GOOD, [OUTCOME_VIOLATED] = STYLE_BAD, [OUTCOME_UNKNOWN] = STYLE_DOUBT};
     const struct verdict *verdict = &report->judgement.verdicts[guarantee];
+    bool is_qualified = verdict->so_far || verdict->is_untested || luck_remark(report, guarantee) != NULL;
 
-    return verdict->so_far || luck_remark(report, guarantee) != NULL ? STYLE_DOUBT : styles[verdict->outcome];
+    return is_qualified ? STYLE_DOUBT : styles[verdict->outcome];
 }
 
 void report_print_verdicts(struct page *page)

@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct log_source source = {.path = "a file", .descriptor = descriptor};
         struct log_sources sources = {.items = &source, .count = 1};
         struct history history = {0};
-        struct history_runs runs;
+        struct history_runs runs = {0};
         struct judgement judgement;
         if (log_sources_read(&sources, &history, &error) == 0) {
             history_find_runs(&history, 1, &runs);
@@ -28,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             judgement_free(&judgement);
         }
         history_free(&history);
-        screen_lines_free(&sources.screen);
+        screen_lines_free(&sources.dialect.screen);
         short_ids_free(&sources.short_ids);
     }
     close(descriptor);

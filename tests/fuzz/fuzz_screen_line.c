@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct log_line_reader reader = {0};
 
     read_lines(&reader, input);
-    screen_lines_rewind(&reader.screen);
+    screen_lines_rewind(&reader.dialect.screen);
     read_lines(&reader, input);
     log_line_reader_free(&reader);
     if (text_is_utf8(input)) {

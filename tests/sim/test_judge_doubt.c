@@ -1,6 +1,7 @@
 /* Realistic logs: from machines with wrong clocks, with missing lines, cut at either end, or joined. No
  * verdict may contradict that of the complete logs. "?" is allowed, but must be rare if only clocks are
  * wrong. */
+#include "lab/history/history_runs.h"
 #include "tests/sim/log_edit.h"
 #include "tests/sim/made_run.h"
 #include "tests/sim/simulation.h"
@@ -314,9 +315,9 @@ static void judge_part(struct sim *joined, const struct history_runs *runs, size
     struct history history;
 
     for (unsigned node = 0; node < part.options.nodes; node++) {
-        size_t first = run > 0 ? runs->starts[run * runs->sources + node].number - 1 : 0;
-        const struct line_place *next = &runs->starts[(run + 1) * runs->sources + node];
-        size_t end = next->offset != UINT64_MAX ? next->number - 1 : joined->logs[node].count;
+        size_t first = runs->items[run].files[node].first.number - 1;
+        size_t end = run + 1 < runs->count ? runs->items[run + 1].files[node].first.number - 1
+                                           : joined->logs[node].count;
         part.logs[node] = (struct sim_log){joined->logs[node].lines + first, end - first, 0};
     }
     judge_logs(&part, &history, outcomes);
@@ -333,7 +334,7 @@ static void two_runs_in_one_file_get_their_own_verdicts(void **state)
         struct sim sims[2];
         enum outcome truth[2][GUARANTEE_COUNT] = {{0}};
         struct history history;
-        struct history_runs runs;
+        struct history_runs runs = {0};
         for (size_t run = 0; run < 2; run++) {
             options.network.seed = random_next(&random);
             sim_run(&sims[run], &options);

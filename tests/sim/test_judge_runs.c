@@ -1,5 +1,6 @@
 /* Assigning lines to runs and nodes: several runs in one file, two nodes of one name, nodes that came late,
  * clocks that are wrong. */
+#include "lab/history/history_runs.h"
 #include "tests/sim/log_edit.h"
 #include "tests/sim/made_expect.h"
 
@@ -43,14 +44,14 @@ static void deliver(struct made_logs *made, struct made_command command, int64_t
 
 static size_t count_runs(struct made_logs *made)
 {
-    struct history_runs runs;
+    struct history_runs runs = {0};
 
     made_judge(made);
     history_find_runs(&made->history, made->count, &runs);
     size_t count = runs.count;
     if (count == 2) { /* the second run starts at each node's start line, and at the clients' invoke */
         for (size_t i = 0; i < made->count; i++) {
-            uint32_t number = runs.starts[made->count + i].number;
+            uint32_t number = runs.items[1].files[i].first.number;
             bool clients = strcmp(made->names[i], "clients") == 0;
             assert_non_null(strstr(made->logs[i].lines[number - 1],
                                    clients ? "\"event\":\"invoke\"" : "\"event\":\"start\""));

@@ -34,6 +34,7 @@ struct run {
     struct sim_log *logs; /* first those of the three nodes */
     size_t count;
     bool digests_ids;
+    const struct decoration *decorations; /* one for each node; or NULL */
 };
 
 static size_t draw(struct run *run, size_t limit)
@@ -146,6 +147,14 @@ struct damage {
     size_t width;           /* the columns that remain of it; 0 for all */
 };
 
+/* What a tool or an editor adds to the lines of a screen. It loses no text. */
+struct decoration {
+    const char *prefix;
+    size_t width;             /* pads each line with spaces */
+    bool has_returns;         /* ends each line with CRLF */
+    bool has_no_break_spaces; /* a space in front of a space becomes one */
+};
+
 static bool is_deleted(const struct damage *damage, const struct run *run, size_t log, size_t line)
 {
     bool is_drawn =
@@ -153,6 +162,20 @@ static bool is_deleted(const struct damage *damage, const struct run *run, size_
     bool is_filtered = damage->filter != NULL && strstr(run->logs[log].lines[line], damage->filter) == NULL;
 
     return log < MADE_NODES && (is_drawn || is_filtered || line < damage->skipped);
+}
+
+static void write_line(FILE *file, const char *line, struct decoration decoration)
+{
+    const char *text = STRING_OF("%s%-*s", decoration.prefix, (int)decoration.width, line);
+
+    for (const char *c = text; *c != '\0'; c++) {
+        if (decoration.has_no_break_spaces && c[0] == ' ' && c[1] == ' ') {
+            fputs("\u00A0", file);
+        } else {
+            fputc(*c, file);
+        }
+    }
+    fputs(decoration.has_returns ? "\r\n" : "\n", file);
 }
 
 /* Saves the logs as `docker compose logs` does, one after the other. Only the nodes have screens. */
@@ -178,7 +201,10 @@ static void save(const struct run *run, const struct damage *damage, bool as_scr
             if (is_screen && is_cut) {
                 line.length = MIN(line.length, damage->width);
             }
-            if (!is_deleted(damage, run, log, i)) {
+            if (is_screen && run->decorations != NULL) {
+                write_line(file, buffer_string(&line), run->decorations[log]);
+                write_line(file, "A sentence for the user.", run->decorations[log]);
+            } else if (!is_deleted(damage, run, log, i)) {
                 fprintf(file, "%s\n", buffer_string(&line));
             }
         }
@@ -192,25 +218,38 @@ struct verdicts {
     char signs[GUARANTEE_EXCLUSION + 1];
 };
 
-static struct verdicts judge_saved(const struct run *run, struct damage damage, bool as_screens)
+static struct verdicts judge_history(const struct history *history)
 {
     static const char signs[] = {[OUTCOME_HOLDS] = '+', [OUTCOME_VIOLATED] = 'x', [OUTCOME_UNKNOWN] = '?'};
-    struct log_sources sources = {0};
-    struct history history = {0};
     struct judgement judgement;
     struct verdicts verdicts = {0};
-    struct error error;
 
-    save(run, &damage, as_screens);
-    assert_int_equal(log_sources_add(&sources, PATH_OF("%s/run.log", folder), &error), 0);
-    assert_int_equal(log_sources_read(&sources, &history, &error), 0);
-    judge(&history, &judgement);
+    judge(history, &judgement);
     for (enum guarantee g = 0; g < GUARANTEE_EXCLUSION; g++) {
         const struct verdict *verdict = &judgement.verdicts[g];
         bool applies = g >= judgement.first && g < judgement.end && !verdict->not_applicable;
         verdicts.signs[g] = applies ? signs[verdict->outcome] : ' ';
     }
     judgement_free(&judgement);
+    return verdicts;
+}
+
+static void read_saved(struct log_sources *sources, struct history *history)
+{
+    struct error error;
+
+    assert_int_equal(log_sources_add(sources, PATH_OF("%s/run.log", folder), &error), 0);
+    assert_int_equal(log_sources_read(sources, history, &error), 0);
+}
+
+static struct verdicts judge_saved(const struct run *run, struct damage damage, bool as_screens)
+{
+    struct log_sources sources = {0};
+    struct history history = {0};
+
+    save(run, &damage, as_screens);
+    read_saved(&sources, &history);
+    struct verdicts verdicts = judge_history(&history);
     history_free(&history);
     log_sources_free(&sources);
     return verdicts;
@@ -264,6 +303,97 @@ static void whole_screens_get_the_verdicts_of_the_json_logs(void **state)
         run_end(&run);
     }
     assert_in_range(broken, SEEDS / 2, SEEDS - 1);
+}
+
+static void prefixes_and_padding_change_no_verdict(void **state)
+{
+    static const char *const prefixes[] = {"",
+                                           "> ",
+                                           "    ",
+                                           "[node1] ",
+                                           "3f2a9c81d0b7 ",
+                                           "2027-03-10 14:10:01 ",
+                                           "2027-03-10 14:10:01.123 ",
+                                           "mar 10 14:10:01.123456 pc07 podman[812]: ",
+                                           "14:10:01.123 kv4 stdout ",
+                                           "run.log:12:",
+                                           "{ana}\t"};
+    (void)state;
+
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct run run;
+        struct decoration decorations[MADE_NODES];
+        run_begin(&run, seed);
+        break_guarantee(&run);
+        for (size_t i = 0; i < MADE_NODES; i++) {
+            decorations[i].prefix = prefixes[draw(&run, COUNT_OF(prefixes))];
+            decorations[i].width = draw(&run, 2) * 160;
+            decorations[i].has_returns = draw(&run, 2) == 0;
+            decorations[i].has_no_break_spaces = draw(&run, 3) == 0;
+        }
+        run.decorations = decorations;
+        expect_equal(&run, (struct damage){0}, "decorated");
+        run_end(&run);
+    }
+}
+
+/* Moves the lines of the second run behind those of the first: one hour later, and with other ids. */
+static void append_run(struct run *first, struct run *second)
+{
+    for (size_t i = 0; i < second->count; i++) {
+        for (size_t line = 0; line < second->logs[i].count; line++) {
+            char *uuid = find_uuid(second->logs[i].lines[line]);
+            if (uuid != NULL) {
+                uuid[1] = uuid[1] == 'f' ? 'e' : 'f';
+            }
+        }
+        log_set_clock(&second->logs[i], INT64_C(3600) * 1000000);
+        log_move_lines(&second->logs[i], &first->logs[i], "", "");
+    }
+}
+
+static void expect_runs(const struct run *joined, bool as_screens, const struct verdicts expected[2])
+{
+    struct log_sources sources = {0};
+    struct history history = {0};
+    struct history_runs runs = {0};
+    struct error error;
+
+    save(joined, &(struct damage){0}, as_screens);
+    read_saved(&sources, &history);
+    assert_int_equal(log_sources_find_runs(&sources, &history, &runs, &error), 0);
+    assert_int_equal(runs.count, 2);
+    for (size_t i = 0; i < runs.count; i++) {
+        history_free(&history);
+        assert_int_equal(log_sources_read_run(&sources, &runs.items[i], &history, &error), 0);
+        struct verdicts found = judge_history(&history);
+        if (strcmp(found.signs, expected[i].signs) != 0) {
+            fail_msg("seed %" PRIu64 ", run %zu: alone [%s], joined [%s]", joined->seed, i + 1,
+                     expected[i].signs, found.signs);
+        }
+    }
+    history_runs_free(&runs);
+    history_free(&history);
+    log_sources_free(&sources);
+}
+
+static void two_runs_that_are_saved_container_by_container_keep_their_verdicts(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed < SEEDS; seed += 2) { /* the lab's kills mark the even seeds as one run */
+        struct run runs[2];
+        struct verdicts alone[2];
+        for (size_t i = 0; i < COUNT_OF(runs); i++) {
+            run_begin(&runs[i], seed + i * SEEDS);
+            break_guarantee(&runs[i]);
+            alone[i] = judge_saved(&runs[i], (struct damage){0}, false);
+        }
+        append_run(&runs[0], &runs[1]);
+        expect_runs(&runs[0], false, alone);
+        expect_runs(&runs[0], true, alone);
+        run_end(&runs[0]);
+        run_end(&runs[1]);
+    }
 }
 
 static void a_line_means_the_same_without_the_lines_before_it(void **state)
@@ -399,6 +529,9 @@ static int tear_down(void **state)
 int main(void)
 {
     struct CMUnitTest tests[] = {cmocka_unit_test(whole_screens_get_the_verdicts_of_the_json_logs),
+                                 cmocka_unit_test(prefixes_and_padding_change_no_verdict),
+                                 cmocka_unit_test(
+                                     two_runs_that_are_saved_container_by_container_keep_their_verdicts),
                                  cmocka_unit_test(a_line_means_the_same_without_the_lines_before_it),
                                  cmocka_unit_test(lines_that_are_cut_never_get_the_opposite_verdict),
                                  cmocka_unit_test(a_cut_number_of_a_copy_is_not_a_gap),

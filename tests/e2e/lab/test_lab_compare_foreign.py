@@ -250,7 +250,7 @@ def test_a_client_that_repeats_a_value_does_not_hide_the_numbers_of_the_replicas
 def test_total_order_says_when_it_had_nothing_to_compare():
     for other, is_empty in ("1 x=A, 2 x=C", True), ("1 x=A, 2 x=B", False):
         verdict = judge_numbered("order", "1 x=A, 2 x=B", other)["total_order"]
-        assert verdict["outcome"] == "holds" and ("nothing to compare" in verdict["finding"]) == is_empty
+        assert verdict["outcome"] == "holds" and ("not tested" in verdict["finding"]) == is_empty
 
 
 # ---- what --lines captures, and the lab cannot use ----

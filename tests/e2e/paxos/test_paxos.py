@@ -9,7 +9,7 @@ import sqlite3
 import sys
 import threading
 
-from ordem import wait_until
+from ordem import lab, wait_until
 from paxos import Cluster, ballot_of, leading, request
 from tap import main
 
@@ -166,6 +166,10 @@ def test_a_different_command_with_a_used_timestamp_is_refused():
         statuses = in_threads(4, lambda i: cluster.propose(others[i])[0])
         written = [cluster.read(other["resource"])["version"] > 0 for other in others]
         assert sorted(statuses) == [200, 409, 409, 409] and written == [each == 200 for each in statuses]
+
+        wait_until(lambda: cluster.learners[0].events("discard"), "a refusal in the learner's log")
+        out = lab("compare", *(member.log_path for member in cluster.all()))[1]
+        assert "✗" not in out and "altered" not in out, out
 
 
 def write_until_forgotten(cluster):

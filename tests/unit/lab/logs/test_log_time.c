@@ -37,7 +37,8 @@ static void each_form_gives_its_instant(void **state)
         int64_t expected = 0;
         int64_t wall_us = -1;
         assert_true(clock_parse_any(text_of(times[i].iso), &expected));
-        if (log_time_read(text_of(times[i].text), &wall_us) != LOG_TIME_OF_CLOCK || wall_us != expected) {
+        if (log_time_read(text_of(times[i].text), &(struct date_habits){0}, &wall_us) != LOG_TIME_OF_CLOCK ||
+            wall_us != expected) {
             fail_msg("%s: %lld", times[i].text, (long long)wall_us);
         }
     }
@@ -48,8 +49,8 @@ static void small_numbers_are_counters(void **state)
     (void)state;
     int64_t wall_us = 0;
 
-    assert_int_equal(log_time_read(TEXT("17"), &wall_us), LOG_TIME_COUNTER);
-    assert_int_equal(log_time_read(TEXT(" 3.25"), &wall_us), LOG_TIME_COUNTER);
+    assert_int_equal(log_time_read(TEXT("17"), &(struct date_habits){0}, &wall_us), LOG_TIME_COUNTER);
+    assert_int_equal(log_time_read(TEXT(" 3.25"), &(struct date_habits){0}, &wall_us), LOG_TIME_COUNTER);
     assert_int_equal(wall_us, 0);
 }
 
@@ -67,11 +68,38 @@ static void other_texts_are_unknown(void **state)
     int64_t wall_us = 0;
 
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        if (log_time_read(text_of(texts[i]), &wall_us) != LOG_TIME_UNKNOWN) {
+        if (log_time_read(text_of(texts[i]), &(struct date_habits){0}, &wall_us) != LOG_TIME_UNKNOWN) {
             fail_msg("%s", texts[i]);
         }
     }
 }
 
-UNIT_MAIN(cmocka_unit_test(each_form_gives_its_instant), cmocka_unit_test(small_numbers_are_counters),
+static void expect_date(struct date_habits *habits, const char *text, const char *iso)
+{
+    int64_t expected = 0;
+    int64_t wall_us = -1;
+
+    assert_true(clock_parse_any(text_of(iso), &expected));
+    assert_int_equal(log_time_read(text_of(text), habits, &wall_us), LOG_TIME_OF_CLOCK);
+    assert_int_equal(wall_us, expected);
+}
+
+static void an_ambiguous_date_has_the_order_of_the_others(void **state)
+{
+    (void)state;
+    struct date_habits american = {0};
+    struct date_habits brazilian = {0};
+    int64_t wall_us;
+
+    expect_date(&american, "01/13/2027 00:00:01", "2027-01-13T00:00:01Z");
+    expect_date(&american, "01/12/2027 23:59:59", "2027-01-12T23:59:59Z");
+    expect_date(&brazilian, "13/01/2027 12:00:01 AM", "2027-01-13T00:00:01Z");
+    expect_date(&brazilian, "12/01/2027 11:59:59 PM", "2027-01-12T23:59:59Z");
+
+    expect_date(&american, "13/01/2027 00:00:01", "2027-01-13T00:00:01Z");
+    assert_int_equal(log_time_read(TEXT("01/12/2027 23:59:59"), &american, &wall_us), LOG_TIME_AMBIGUOUS);
+}
+
+UNIT_MAIN(cmocka_unit_test(an_ambiguous_date_has_the_order_of_the_others),
+          cmocka_unit_test(each_form_gives_its_instant), cmocka_unit_test(small_numbers_are_counters),
           cmocka_unit_test(other_texts_are_unknown))
