@@ -263,7 +263,7 @@ def servers_are_equal():
 
 
 def replicated(composition):
-    check_setup(composition, range(5555, 5563))
+    check_setup(composition, [5555, *range(5557, 5563)])
     with Person(*composition.command("run", "--rm", "client")[1:]) as ana:
         people_talk(ana, log_in)
         bots_go_on(composition, "from the start")
@@ -357,7 +357,7 @@ def down_with_an_open_client(composition):
 
 
 def shared(composition):
-    check_setup(composition, [5555, 5556, 5557, 5558])
+    check_setup(composition, [5555, 5557, 5558])
     with Person(*composition.command("run", "--rm", "client")[1:]) as ana:
         people_talk(ana, register)
         bots_go_on(composition, "from the start")

@@ -14,7 +14,7 @@ from tap import main
 PATTERNS = ["docker-compose.yml", "*/docker-compose*.yml", "*/*/docker-compose*.yml"]
 FILES = [path for pattern in PATTERNS for path in Path(ROOT).glob(pattern) if path.parent.name != "build"]
 RABBITMQ = {5672, 15672}
-BETWEEN_CHAT_SERVERS = {5556, 5557, 5559, 5560, 5561, 5562}
+BETWEEN_CHAT_SERVERS = {5557, 5559, 5560, 5561, 5562}
 
 
 @functools.cache
@@ -45,6 +45,12 @@ def test_bind_host_opens_all_ports_but_those_of_rabbitmq_and_between_the_chats_s
         for address, _, target in ports_of(file, BIND_HOST="0.0.0.0"):
             stays_closed = target in RABBITMQ | BETWEEN_CHAT_SERVERS
             assert address == ("127.0.0.1" if stays_closed else "0.0.0.0"), (file, target)
+
+
+def test_no_file_publishes_the_brokers_port_for_servers():
+    """Any program that connects to it gets the requests of clients, with their passwords."""
+    for file in FILES:
+        assert 5556 not in {target for _, _, target in ports_of(file, ACCOUNTS="passwords")}, file
 
 
 def test_no_two_parts_publish_the_same_port():
