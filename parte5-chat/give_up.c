@@ -2,7 +2,7 @@
  * (rules/replication_sets.c).
  *
  * It first asks the named servers for the time, and stops if one answers. Then it asks the other servers to
- * give them up. The server that is taking over agrees; the rest refuse. */
+ * give them up. A server that waits for them, to take over or to recover, agrees; the rest refuse. */
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/config.h"
@@ -57,7 +57,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         fprintf(stderr, _("%s still answers, so it cannot be given up; it may be loading its files\n"), name);
         process_leave(&command->process);
     } else if (answer->status == STATUS_OK) {
-        printf(_("%s leads without %.*s.\n"
+        printf(_("%s no longer waits for %.*s.\n"
                  "Acknowledged writes that only they stored are lost to this chat.\n"
                  "If they return, they move these writes to a folder kept-... in their DATA_DIR.\n"),
                name, (int)command->names.length, command->names.bytes);

@@ -13,7 +13,7 @@
 #define CHAT_BODY_MAX    (16 * 1024) /* bytes */
 #define CHAT_HISTORY_MAX 1000        /* changes in one answer */
 
-/* The refusal of a write whose id belongs to an earlier write. Clients compare this text. */
+/* The refusal of a write whose id belongs to an earlier write. This text is part of the protocol. */
 #define CHAT_REUSED_ID "request_id: a different write has used this id; give each write a new one"
 
 /* A user or a channel. */

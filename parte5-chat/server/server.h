@@ -230,6 +230,9 @@ void server_reply(struct server *server, const struct client_request *request, s
 void server_forward_or_refuse(struct server *server, const struct client_request *request);
 void server_refuse(struct server *server, const struct client_request *request, const char *why);
 
+/* The same for a write whose id belongs to a different one. So this write has certainly not taken effect. */
+void server_refuse_reused_id(struct server *server, const struct client_request *request);
+
 /* ---- server_reads.c ---- */
 
 /* Returns true if this backup has every acknowledged change that the read could return. */
@@ -257,6 +260,9 @@ void server_refuse_pending_writes(struct server *server, const char *why);
  * If `folder` is NULL, JWT_SECRET is required. */
 void server_open_accounts(struct server *server, const char *folder);
 void server_close_accounts(struct server *server);
+
+/* Exits if a user of the chat has a password, and this server would not ask for it. */
+void server_check_accounts(struct server *server);
 
 /* Returns true if the request has a valid token, or the chat has no passwords. Otherwise it takes the request
  * over: it checks the password of a `register` or `login`, and refuses anything else. */

@@ -172,7 +172,7 @@ static void finish_password_request(struct server *server, const struct client_r
         if (task->succeeded) {
             server_submit_write(server, request, change);
         } else if (change.type == CHANGE_REGISTER) {
-            server_refuse(server, request, CHAT_REUSED_ID);
+            server_refuse_reused_id(server, request);
         } else { /* one text for both causes, so that it does not reveal which users exist */
             server_refuse(server, request, CHAT_WRONG_PASSWORD);
         }
@@ -275,6 +275,22 @@ void server_open_accounts(struct server *server, const char *folder)
         process_require(process, passwords_open(&accounts.passwords, &process->runtime.loop, &error), &error);
         randombytes_buf(&accounts.tries.seed, sizeof accounts.tries.seed);
         process_require(process, open_key(&accounts.key, folder, &error), &error);
+    }
+}
+
+void server_check_accounts(struct server *server)
+{
+    struct error error;
+
+    if (server->accounts != NULL) {
+        return;
+    }
+    for (const struct chat_topic *user = server->chat.users; user != NULL; user = user->hh.next) {
+        if (user->registered != NULL) {
+            error_set(&error, ERROR_CONFIG,
+                      "this chat has passwords: start this server with ACCOUNTS=passwords");
+            server_exit(server, &error);
+        }
     }
 }
 

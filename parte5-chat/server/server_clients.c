@@ -35,9 +35,16 @@ bool server_has_applied(const struct server *server, struct text request_id)
 void server_refuse(struct server *server, const struct client_request *request, const char *why)
 {
     struct chat_message refusal = chat_message_refusal(request->message, why);
-    bool has_foreign_id = strcmp(why, CHAT_REUSED_ID) == 0;
 
-    refusal_set_outcome(&refusal, server_has_applied(server, refusal.request_id) && !has_foreign_id);
+    refusal_set_outcome(&refusal, server_has_applied(server, refusal.request_id));
+    server_reply(server, request, &refusal);
+}
+
+void server_refuse_reused_id(struct server *server, const struct client_request *request)
+{
+    struct chat_message refusal = chat_message_refusal(request->message, CHAT_REUSED_ID);
+
+    refusal_set_outcome(&refusal, false);
     server_reply(server, request, &refusal);
 }
 

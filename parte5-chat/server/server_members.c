@@ -41,6 +41,48 @@ static void watch_backup(struct server *server, unsigned peer, uint64_t passed_m
     }
 }
 
+static void log_recovery_wait(struct server *server, uint64_t peers)
+{
+    struct log *log = &server->process.log;
+    struct buffer names = {0};
+
+    for (unsigned peer = 1; peer <= server->members.count; peer++) {
+        if (peers & SERVER_BIT(peer)) {
+            buffer_add_string(&names, names.length > 0 ? ", " : "");
+            buffer_add_string(&names, server->members.items[peer].name);
+        }
+    }
+    if (log_begin(log, LOG_INFO, "elect")) {
+        log_string(log, "state", "waits");
+        log_text(log, "server", buffer_text(&names));
+        log_string(log, "reason",
+                   N_("may have writes that this server has lost: start it, or give it up (parte5 give-up)"));
+        log_sentence(log, "started without complete data, and does not count yet: waiting for %s",
+                     buffer_string(&names));
+        log_end(log);
+    }
+    buffer_free(&names);
+}
+
+/* A backup that follows a primary is copying its log, and a candidate reports its own wait. */
+static void watch_recovery(struct server *server, uint64_t passed_ms)
+{
+    struct replicated_state *state = server->replicated;
+    const struct replication *replication = &server->replication;
+    uint64_t needed = replication_recovery_needs(replication);
+    bool is_stuck =
+        needed != 0 && replication->role == ROLE_BACKUP && replication->as_backup.primary == server->self;
+
+    state->recovery_wait_ms = is_stuck ? state->recovery_wait_ms + passed_ms : 0;
+    if (state->recovery_wait_ms >= state->timeout_ms && needed != state->recovery_reported) {
+        state->recovery_reported = needed;
+        log_recovery_wait(server, needed);
+    } else if (state->recovery_reported != 0 && !replication->recovery.is_active) {
+        state->recovery_reported = 0;
+        log_say(&server->process.log, LOG_INFO, "connect", "this server has the chat's data, and counts now");
+    }
+}
+
 /* A mute server neither asks nor listens. A backup misses its primary a little before the election does, so
  * that the log has the cause before the effect. */
 void server_watch_members(struct server *server, uint64_t passed_ms)
@@ -61,6 +103,7 @@ void server_watch_members(struct server *server, uint64_t passed_ms)
                         STRING_OF(N_("the primary, %s, is silent: writes wait for a takeover"),
                                   server->leader));
     }
+    watch_recovery(server, passed_ms);
     for (unsigned peer = 1; peer <= server->members.count; peer++) {
         if (peer != server->self) {
             watch_backup(server, peer, passed_ms);
@@ -92,7 +135,7 @@ static void count_majority(struct server *server)
         state->waits_since_ms = 0;
     } else if (state->waits_since_ms == 0) {
         state->waits_since_ms = server_rules_ms(server);
-        text_copy(state->wait_refusal, sizeof state->wait_refusal, text_of(CHAT_NO_MAJORITY));
+        state->waits_for_majority = true;
     }
 }
 
@@ -136,13 +179,10 @@ static void report_missing_servers(struct server *server)
     if (state->waits_since_ms == 0) {
         state->waits_since_ms = server_rules_ms(server);
     }
-    if (replication_lacks_majority(&server->replication)) {
-        text_copy(state->wait_refusal, sizeof state->wait_refusal, text_of(CHAT_NO_MAJORITY));
-    } else {
-        snprintf(state->wait_refusal, sizeof state->wait_refusal, CHAT_MISSING_SERVERS "%.200s",
-                 buffer_string(&names));
-        text_make_printable(state->wait_refusal); /* a name may have been cut */
-    }
+    state->waits_for_majority = replication_lacks_majority(&server->replication);
+    snprintf(state->wait_refusal, sizeof state->wait_refusal, CHAT_MISSING_SERVERS "%.200s",
+             buffer_string(&names));
+    text_make_printable(state->wait_refusal); /* a name may have been cut */
     if (log_begin(&server->process.log, is_new ? LOG_INFO : LOG_WARNING, "elect")) {
         log_string(&server->process.log, "state", "waits");
         log_text(&server->process.log, "server", buffer_text(&names));
@@ -187,13 +227,12 @@ const char *server_waiting_reason(const struct server *server)
     uint64_t now_ms = server_rules_ms(server);
     uint64_t takeover_ms = 2 * state->timeout_ms; /* a takeover that succeeds is over by then */
     /* A client must learn of a missing majority before it gives up, even if the primary has died first. */
-    uint64_t patience_ms =
-        strcmp(state->wait_refusal, CHAT_NO_MAJORITY) == 0 ? state->timeout_ms : takeover_ms;
+    uint64_t patience_ms = state->waits_for_majority ? state->timeout_ms : takeover_ms;
     bool is_stuck = state->waits_since_ms > 0 && now_ms - state->waits_since_ms >= patience_ms;
     bool just_fell_silent = server_is_mute(server) && now_ms - server->disk_since_ms < takeover_ms;
 
     if (is_stuck && server->replication.awaited == 0) { /* the wait for a reconnect ends by itself */
-        return state->wait_refusal;
+        return state->waits_for_majority ? CHAT_NO_MAJORITY : state->wait_refusal;
     }
     if (just_fell_silent && server->members.count > 1) {
         return CHAT_NO_PRIMARY; /* another server will take over */

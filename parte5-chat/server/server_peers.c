@@ -231,13 +231,17 @@ static int hear_give_up(struct server *server, struct text names, struct error *
     struct replication_actions actions = {0};
     int code = replication_give_up(&server->replication, names, &actions, error);
 
-    if (code == 0 && log_begin(&server->process.log, LOG_WARNING, "elect")) {
+    if (code != 0) {
+        return code;
+    }
+    server->replicated->waits_since_ms = 0;
+    if (log_begin(&server->process.log, LOG_WARNING, "elect")) {
         log_string(&server->process.log, "state", "gives up");
         log_text(&server->process.log, "server", names);
         log_end(&server->process.log);
     }
     server_do_replication(server, &actions);
-    return code;
+    return 0;
 }
 
 /* Answers a request that names no sending server. */

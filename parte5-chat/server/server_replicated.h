@@ -72,8 +72,12 @@ struct replicated_state {
     int64_t sent_seq[SERVERS_MAX + 1]; /* the last change sent to each peer */
 
     uint64_t waits_since_ms; /* when this server began to wait for missing servers; else 0 */
-    char wait_refusal[300];  /* says what it waits for: a majority, or certain servers */
+    bool waits_for_majority; /* else it waits for certain servers */
+    char wait_refusal[300];  /* names these servers */
     uint64_t loading_peers;  /* the set of peers that are loading their files */
+
+    uint64_t recovery_wait_ms;  /* how long this recovering backup has had no primary */
+    uint64_t recovery_reported; /* the set of peers for which the log says that it waits */
 
     struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */
     struct identity identities[SERVERS_MAX + 1]; /* by number, including this server's */
@@ -127,7 +131,7 @@ void server_log_unreachable(struct server *server, unsigned from, unsigned to);
 /* Logs the primary of a backup. Call it after the replication has handled a message of server `from`. */
 void server_hear_primary(struct server *server, unsigned from);
 
-/* Logs when the primary, a backup or the reference server falls silent. */
+/* Logs when the primary, a backup or the reference server falls silent, and what a recovery waits for. */
 void server_watch_members(struct server *server, uint64_t passed_ms);
 
 /* See struct server_mode. */

@@ -238,6 +238,7 @@ static void begin_to_lead(struct server *server)
 
     server->store = takeover->store;
     server->chat = takeover->chat;
+    server_check_accounts(server);
     if (log_begin(&server->process.log, LOG_INFO, "recover")) {
         log_int(&server->process.log, "seq", chat_last_seq(&server->chat));
         log_int(&server->process.log, "epoch", chat_last_epoch(&server->chat));

@@ -139,8 +139,11 @@ void server_submit_write(struct server *server, const struct client_request *req
     }
     change.timestamp_ms = server_now_ms(server);
     change.clock = lamport_send(&server->process.clock);
-    if (replication_submit(&server->replication, &change, &actions, &error) == 0) {
+    int code = replication_submit(&server->replication, &change, &actions, &error);
+    if (code == 0) {
         add_pending(server, request, change.request_id);
+    } else if (code == ERROR_COMMAND) {
+        server_refuse_reused_id(server, request);
     } else {
         server_refuse(server, request, error.text);
     }

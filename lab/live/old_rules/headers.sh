@@ -8,13 +8,14 @@ set -eu
 export LC_ALL=C
 file=$1 place=$2
 
-# Appends the prototypes, inline functions and macros of these names. They follow the include guard, hence the pragma.
+# Appends the prototypes, inline functions, enums and macros of these names. They follow the include guard, hence the pragma.
 add_declarations() {
     for name in "$@"; do
         if ! grep -qw "$name" "$file"; then
             printf '\n#pragma once\n' >>"$file"
             sed -nE "/^static inline .*\\b$name\\(/,/^\\}/p
                 /^\\w.*\\b$name\\(.*;/p
+                /^enum $name \\{/,/^\\};/p
                 /^#define $name /p" "$place" >>"$file"
         fi
     done
@@ -28,7 +29,7 @@ add_member() {
     fi
 }
 
-# Version 1.8.0 has added delay_ms, and version 2.0.0 the rest.
+# Version 1.8.0 has added delay_ms, version 2.1.0 the chat's modes and its recovery, and version 2.0.0 the rest.
 case $place in
 parte[34]-*/order.h)
     add_member order delay_ms 'uint64_t delay_ms'
@@ -58,9 +59,14 @@ parte5-chat/rules/reader.h)
     ;;
 parte5-chat/rules/replication.h)
     add_member candidate_state has_skipped 'bool has_skipped'
-    add_declarations replication_lacks_majority
+    recovery='bool is_active; uint64_t heard; struct log_end logs[SERVERS_MAX + 1]; int64_t empty_epoch;'
+    add_member replication recovery "struct recovery_state { $recovery } recovery"
+    add_declarations replication_mode replication_needs_majority replication_is_quorum replication_lacks_majority \
+        replication_recovery_needs
     ;;
 parte5-chat/rules/replication_parts.h)
-    add_declarations needs_last_set replication_needed
+    add_declarations needs_all_servers replication_find_server replication_log_end log_end_is_further replication_needed \
+        replication_note_peer replication_must_abstain replication_end_recovery replication_check_recovery \
+        replication_recover_without replication_tick_recovery
     ;;
 esac

@@ -62,6 +62,9 @@ parte5-chat/rules/replication*.c)
     # Up to 1.16.0, a group could have peers of an older version, which stored no idle sets.
     edit 's/\b\w+->older_peers\b/(uint64_t){0}/g; s/\b\w+->stores_idle_sets\b/(bool){true}/g'
     edit 's/\.stores_idle_sets = true,//'
+
+    # Up to 2.0.0, the replication had no function for its mode.
+    edit 's/\bneeds_last_set\((\w+)\)/(uses_in_sync_sets(\1) || replication_mode(\1) == MODE_CHANGING)/g'
     ;;
 esac
 

@@ -4,6 +4,7 @@
 import json
 import os
 import resource
+import shutil
 import signal
 import subprocess
 import sys
@@ -625,7 +626,9 @@ def restart_without_the_volume(stop, in_its_place=None, complaint="the volume is
 
 
 def stop_one(chat):
+    """The server also loses its record of the volume's id, so it must ask the proxy."""
     chat.kill(1)
+    shutil.rmtree(os.path.join(chat.folder, "data/volume-ids"))
     return [1]
 
 
@@ -652,7 +655,21 @@ def test_volume_id_dir_knows_the_volume_after_all_have_restarted():
         chat.restart_proxy()
         return [1, 2, 3]
 
+    restart_without_the_volume(stop)
     restart_without_the_volume(stop, VOLUME_ID_DIR="volume-id")
+
+
+def test_each_volume_has_its_own_record_however_its_path_is_spelled():
+    with SharedChat(start=0) as chat:
+        for folder in "first", "second":
+            chat.start_server(1, DATA_DIR=folder).stop()
+            chat.restart_proxy()
+        os.rename(f"{chat.folder}/first", f"{chat.folder}/unmounted")
+        for spelling in "first", "./first/", f"{os.path.realpath(chat.folder)}/second/..//first":
+            server = chat.start_server(1, ready=False, DATA_DIR=spelling)
+            wait_until(lambda: has_logged_reason(server, "the volume is gone"), spelling)
+            server.stop()
+        chat.start_server(1, ready=False, DATA_DIR="data").expect_refusal("set VOLUME_ID_DIR")
 
 
 def test_a_server_that_waits_for_the_volume_stops_when_asked_and_writes_nothing():

@@ -99,6 +99,17 @@ def long_edited_rules_of_the_chat_of_versions_1_2_to_1_16_play():
     check_edited("ca4bffcf", "parte5", "replication_idle.c", "replication_sets.c", "chat.c")
 
 
+def long_edited_rules_of_the_chat_of_version_2_0_play():
+    files = [f"replication{part}.c" for part in ("", "_idle", "_primary", "_sets", "_takeover")]
+    check_edited("2821ba57", "parte5", *files)
+    with scratch_folder() as folder:
+        rules = copy_rules("2821ba57", "parte5", folder)
+        for header in "replication.h", "replication_parts.h":
+            append(rules / header, "/* an edit */\n")
+        status, out, errors = play(rules, "parte5")
+        assert status == 0 and "warning" not in errors, (out, errors)
+
+
 def long_edited_rules_of_paxos_of_versions_1_5_to_1_16_play():
     for commit in "be6cc1bf", "67692197", "0b03488a", "ca4bffcf":
         check_edited(commit, "paxos", "acceptor.c", "learner.c", "messages.c", "sessions.c")

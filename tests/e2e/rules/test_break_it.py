@@ -41,6 +41,7 @@ VIOLATED = {
 
 RECOVERY = "docs/recovery.md"
 CHAT = "parte5-chat/how-it-works.md"
+CHAT_WITHOUT_MAJORITY = "parte5-chat/without-a-majority.md"
 
 
 def advice_in(path):
@@ -120,7 +121,7 @@ def long_the_test_of_the_reader_finds_its_proposed_bug():
 
 
 def test_the_design_pages_fit_the_code():
-    for page in RECOVERY, CHAT:
+    for page in RECOVERY, CHAT, CHAT_WITHOUT_MAJORITY:
         assert_same_experiments(page)
         for name, path in re.findall(r"\[`(\w+)`\]\((.*?)\)", source_of(page)):
             assert name in source_of(os.path.join(os.path.dirname(page), path)), (name, path)
@@ -174,6 +175,7 @@ def long_the_tests_of_parte4_find_each_bug_in_a_change_of_leader():
 
 def long_each_mechanism_of_the_chat_is_needed():
     check_experiments(CHAT)
+    check_experiments(CHAT_WITHOUT_MAJORITY)
 
 
 # No sanitizer: it finds nothing in a rule that is wrong on purpose.

@@ -35,6 +35,7 @@ class Process:
         # A bot stays there, so that it cannot starve the test that must stop it.
         self.process = subprocess.Popen(
             [*under, program("parte5"), role],
+            cwd=self.folder,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,
