@@ -64,10 +64,10 @@ static void on_closed(uv_handle_t *handle)
 
 void tcp_lose(struct tcp_connection *connection, const char *why)
 {
-    if (connection->closing) {
+    if (connection->state == TCP_CLOSED) {
         return;
     }
-    connection->closing = true;
+    connection->state = TCP_CLOSED;
     untouch(connection);
     uv_close((uv_handle_t *)&connection->handle, on_closed);
     connection->hub->protocol->on_lost(connection, why);
@@ -94,7 +94,7 @@ static void finish(struct tcp_connection *connection)
         tcp_lose(connection, "the connection is done");
         return;
     }
-    connection->lingering = true;
+    connection->state = TCP_LINGERING;
     connection->progress_ms = tcp_time_ms(connection->hub);
     tcp_pause(connection, false);
     if (uv_shutdown(&connection->request.shutdown, (uv_stream_t *)&connection->handle, on_shut_down) != 0) {
@@ -129,7 +129,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
     struct tcp_connection *connection = container_of((uv_tcp_t *)stream, struct tcp_connection, handle);
     const struct tcp_protocol *protocol = connection->hub->protocol;
 
-    if (length == UV_EOF && !connection->lingering && protocol->on_end != NULL &&
+    if (length == UV_EOF && connection->state != TCP_LINGERING && protocol->on_end != NULL &&
         protocol->on_end(connection)) {
         connection->ended = true;
         return;
@@ -139,11 +139,11 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
                  length == UV_EOF ? N_("the peer closed the connection") : uv_strerror((int)length));
         return;
     }
-    if (length == 0 || connection->lingering) {
+    if (length == 0 || connection->state == TCP_LINGERING) {
         return;
     }
     const char *why = protocol->read(connection, bytes->base, (size_t)length);
-    if (connection->closing) {
+    if (connection->state == TCP_CLOSED) {
         return; /* a callback has closed the connection */
     }
     if (why != NULL) {
@@ -171,6 +171,7 @@ static struct tcp_connection *new_connection(struct tcp_hub *hub)
     struct tcp_connection *connection = memory_new_zeroed(1, hub->protocol->connection_size);
 
     connection->hub = hub;
+    connection->state = TCP_CONNECTING;
     DL_APPEND(hub->connections, connection);
     hub->peer_count++;
     uv_tcp_init(hub->loop, &connection->handle); /* creates no socket, so it cannot fail */
@@ -191,7 +192,7 @@ static int start(struct tcp_connection *connection)
     }
     int status = uv_read_start((uv_stream_t *)&connection->handle, on_alloc, on_read);
     if (status == 0) {
-        connection->connecting = false;
+        connection->state = TCP_OPEN;
         connection->progress_ms = tcp_time_ms(connection->hub);
         connection->hub->protocol->on_open(connection);
     }
@@ -202,7 +203,7 @@ static void on_connected(uv_connect_t *request, int status)
 {
     struct tcp_connection *connection = container_of(request, struct tcp_connection, request.connect);
 
-    if (status == 0 && !connection->closing) {
+    if (status == 0 && connection->state != TCP_CLOSED) {
         status = start(connection);
     }
     if (status != 0) {
@@ -214,7 +215,6 @@ struct tcp_connection *tcp_connect(struct tcp_hub *hub, const struct sockaddr *a
 {
     struct tcp_connection *connection = new_connection(hub);
 
-    connection->connecting = true;
     connection->connect_error =
         uv_tcp_connect(&connection->request.connect, &connection->handle, address, on_connected);
     if (connection->connect_error != 0) {
@@ -278,8 +278,11 @@ static void on_written(uv_write_t *request, int status)
 {
     struct tcp_connection *connection = container_of(request, struct tcp_connection, request.write);
 
-    connection->writing = false;
     buffer_free(&connection->unsent);
+    if (connection->state == TCP_CLOSED) {
+        return;
+    }
+    connection->state = TCP_OPEN;
     if (status != 0) {
         tcp_lose(connection, uv_strerror(status));
         return;
@@ -308,7 +311,7 @@ static void write_out(struct tcp_connection *connection, const struct buffer *ou
         bytes = uv_buf_init(connection->unsent.bytes, (unsigned)connection->unsent.length);
         int status =
             uv_write(&connection->request.write, (uv_stream_t *)&connection->handle, &bytes, 1, on_written);
-        connection->writing = status == 0;
+        connection->state = TCP_WRITING;
         if (status != 0) {
             tcp_lose(connection, uv_strerror(status));
         }
@@ -322,10 +325,10 @@ static bool write_once(struct tcp_connection *connection)
 
     buffer_clear(output);
     connection->hub->protocol->collect(connection, output);
-    if (output->length > 0 && !connection->closing) {
+    if (output->length > 0 && connection->state != TCP_CLOSED) {
         write_out(connection, output);
     }
-    return output->length >= TCP_OUTPUT_SIZE && !connection->writing;
+    return output->length >= TCP_OUTPUT_SIZE && connection->state == TCP_OPEN;
 }
 
 static void flush(struct tcp_connection *connection)
@@ -335,20 +338,19 @@ static void flush(struct tcp_connection *connection)
     if (connection->connect_error != 0) {
         tcp_lose(connection, uv_strerror(connection->connect_error));
     }
-    if (connection->connecting || connection->writing || connection->lingering) {
+    if (connection->state != TCP_OPEN) {
         return;
     }
-    for (int writes = 1; !connection->closing && write_once(connection); writes++) {
+    for (int writes = 1; write_once(connection); writes++) {
         if (writes == WRITES_A_TURN) {
             tcp_touch(connection);
             break;
         }
     }
-    if (!connection->closing && protocol->after_flush != NULL) {
+    if (connection->state != TCP_CLOSED && protocol->after_flush != NULL) {
         protocol->after_flush(connection);
     }
-    if (!connection->closing && !connection->writing && protocol->is_done != NULL &&
-        protocol->is_done(connection)) {
+    if (connection->state == TCP_OPEN && protocol->is_done != NULL && protocol->is_done(connection)) {
         finish(connection);
     }
 }
@@ -375,7 +377,7 @@ void tcp_touch(struct tcp_connection *connection)
 {
     struct tcp_hub *hub = connection->hub;
 
-    if (connection->dirty || connection->closing) {
+    if (connection->dirty || connection->state == TCP_CLOSED) {
         return;
     }
     connection->dirty = true;
@@ -415,9 +417,9 @@ static void on_housekeeping(uv_timer_t *timer)
     for (struct tcp_connection *connection = hub->connections; connection != NULL;
          connection = connection->next) {
         uint64_t now_ms = tcp_time_ms(hub); /* a callback may have updated the time and added a connection */
-        if (connection->lingering && now_ms - connection->progress_ms >= LINGER_MS) {
+        if (connection->state == TCP_LINGERING && now_ms - connection->progress_ms >= LINGER_MS) {
             tcp_close(connection);
-        } else if (!connection->lingering && !connection->closing) {
+        } else if (connection->state < TCP_LINGERING) {
             hub->protocol->check_timeouts(connection, now_ms);
         }
     }
@@ -508,6 +510,7 @@ int tcp_hub_listen(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protoc
         status = is_loopback ? listen_on_loopback6(hub, port == 0) : 0;
     }
     if (status == 0) {
+        hub->is_listening = true;
         hub->log = log;
         tcp_hub_open(hub, loop, protocol);
         return 0;
@@ -571,13 +574,12 @@ void tcp_hub_close(struct tcp_hub *hub, uint64_t grace_ms)
     }
     hub->closing = true;
     log_suppressed(hub, true);
-    bool is_server = hub->log != NULL;
-    if (is_server) {
+    if (hub->is_listening) {
         close_listeners(hub);
     }
     for (struct tcp_connection *connection = hub->connections; connection != NULL;
          connection = connection->next) {
-        if (!connection->lingering && !connection->closing) {
+        if (connection->state < TCP_LINGERING) {
             hub->protocol->drain(connection);
         }
     }

@@ -72,7 +72,8 @@ struct tcp_hub {
     struct buffer output;
     uv_tcp_t listener;
     uv_tcp_t loopback6_listener; /* used only for BIND_LOOPBACK */
-    struct log *log;             /* NULL for a client */
+    bool is_listening;           /* the hub is a server's */
+    struct log *log;             /* only a server has one */
     struct log_limit refused, broken;
     uint64_t checked_ms;      /* tcp_time_ms at the last check of the time-outs */
     uint64_t checked_loop_ms; /* uv_now at that check */
@@ -80,23 +81,23 @@ struct tcp_hub {
     struct closing handles;
 };
 
-/* A connection passes through these states, from top to bottom, and may skip any but the last. It is open
- * while `connecting`, `lingering` and `closing` are all false.
- *
- *     connecting   only at a client, from tcp_connect until on_open; the hub collects no output
- *     open         the hub reads, and collects output. Two flags belong to this state, also together:
- *                    `writing`  the hub collects no more until libuv has sent `unsent`
- *                    `ended`    on_end has returned true; the hub reads no more, and the flag stays
- *     lingering    only at a server, after is_done, unless `ended`: writing is shut down, and the hub drops
- *                  all input until the client closes, or for a second or two
- *     closing      from tcp_lose until the hub frees the connection. It overrides the other flags, which may
- *                  still be set */
+/* A connection passes through these states from top to bottom, and may skip any but the last. It can also
+ * return from TCP_WRITING to TCP_OPEN. */
+enum tcp_state {
+    TCP_CONNECTING, /* from its creation until on_open; the hub collects no output */
+    TCP_OPEN,       /* the hub reads, and collects output */
+    TCP_WRITING,    /* the hub reads, but collects no output until libuv has sent `unsent` */
+    TCP_LINGERING,  /* only at a server, after is_done: writing is shut down, and the hub drops all input
+                     * until the client closes, or for a second or two */
+    TCP_CLOSED,     /* from tcp_lose until the hub frees the connection */
+};
+
 struct tcp_connection {
     uv_tcp_t handle;
     struct tcp_hub *hub;
     struct tcp_connection *prev, *next; /* in hub->connections */
-    bool accepted, connecting, closing;
-    bool writing;         /* libuv is sending `unsent` */
+    enum tcp_state state;
+    bool accepted;        /* this end is the server's */
     uint64_t writes;      /* the number of times that output was passed to the kernel or to libuv */
     uint64_t progress_ms; /* tcp_time_ms of the last successful write */
 
@@ -105,7 +106,6 @@ struct tcp_connection {
     struct tcp_connection *dirty_prev, *dirty_next;
     char peer[64]; /* the client's address, if the connection was accepted */
     bool dirty;
-    bool lingering;    /* the connection is finished, and waits for the peer to close */
     bool ended;        /* the peer sends no more, but still gets its replies */
     int connect_error; /* set if uv_tcp_connect failed at once */
     struct buffer unsent;

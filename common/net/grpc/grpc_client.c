@@ -97,7 +97,7 @@ static void cancel_stream(struct grpc_request *request)
 {
     struct http2 *http2 = &request->connection->http2;
 
-    if (!http2->tcp.closing) {
+    if (http2->tcp.state != TCP_CLOSED) {
         (void)nghttp2_session_set_stream_user_data(http2->session, request->stream_id, NULL);
         (void)nghttp2_submit_rst_stream(http2->session, NGHTTP2_FLAG_NONE, request->stream_id,
                                         NGHTTP2_CANCEL);

@@ -217,7 +217,7 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
 {
     struct grpc_connection *connection = context;
 
-    if (connection->http2.tcp.closing) {
+    if (connection->http2.tcp.state == TCP_CLOSED) {
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) {
@@ -343,7 +343,7 @@ static void end_request(struct grpc_call *call)
     } else {
         call->state = CALL_DEFERRED;
         DL_APPEND2(connection->deferred, call, deferred_prev, deferred_next);
-        tcp_pause(&connection->http2.tcp, connection->http2.tcp.writing);
+        tcp_pause(&connection->http2.tcp, connection->http2.tcp.state == TCP_WRITING);
     }
 }
 
@@ -358,7 +358,7 @@ static void after_flush(struct tcp_connection *tcp)
         dispatch(call);
     }
     /* Back pressure: the server stops reading while the client does not read its replies. */
-    tcp_pause(tcp, connection->deferred != NULL && tcp->writing);
+    tcp_pause(tcp, connection->deferred != NULL && tcp->state == TCP_WRITING);
 }
 
 /* ---- one connection ---- */
@@ -473,7 +473,7 @@ static void on_lost(struct tcp_connection *tcp, const char *why)
 static void check_timeouts(struct tcp_connection *tcp, uint64_t now_ms)
 {
     const struct grpc_connection *connection = connection_of(tcp);
-    bool socket_stalls = tcp->writing && now_ms - tcp->progress_ms >= STALL_MS;
+    bool socket_stalls = tcp->state == TCP_WRITING && now_ms - tcp->progress_ms >= STALL_MS;
     bool window_stalls = connection->reply_bytes > 0 && now_ms - connection->read_ms >= STALL_MS;
 
     if (!connection->has_preface && now_ms - connection->opened_ms >= PREFACE_MS) {

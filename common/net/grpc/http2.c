@@ -15,7 +15,7 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     void *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 
     (void)flags;
-    if (http2->tcp.closing) {
+    if (http2->tcp.state == TCP_CLOSED) {
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
     if (call == NULL) {
@@ -32,7 +32,7 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream_id, c
     void *call = nghttp2_session_get_stream_user_data(session, stream_id);
 
     (void)flags;
-    if (http2->tcp.closing) {
+    if (http2->tcp.state == TCP_CLOSED) {
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
     if (call != NULL) {
@@ -46,7 +46,7 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
     struct http2 *http2 = context;
     void *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 
-    if (http2->tcp.closing) {
+    if (http2->tcp.state == TCP_CLOSED) {
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
     return http2->role->on_frame(http2, call, frame);
@@ -56,7 +56,7 @@ static int on_stream_closed(nghttp2_session *session, int32_t stream_id, uint32_
 {
     struct http2 *http2 = context;
 
-    if (!http2->tcp.closing) {
+    if (http2->tcp.state != TCP_CLOSED) {
         http2->role->on_stream_closed(http2, nghttp2_session_get_stream_user_data(session, stream_id), code);
     }
     return 0;
@@ -128,7 +128,7 @@ void http2_collect(struct tcp_connection *tcp, struct buffer *output)
             return;
         }
         buffer_add(output, (const char *)bytes, (size_t)length);
-    } while (length > 0 && !tcp->closing && output->length < TCP_OUTPUT_SIZE);
+    } while (length > 0 && tcp->state != TCP_CLOSED && output->length < TCP_OUTPUT_SIZE);
 }
 
 bool http2_is_done(struct tcp_connection *tcp)

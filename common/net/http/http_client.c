@@ -21,6 +21,7 @@ struct http_client_connection {
     llhttp_t parser;
     struct http_client *client;
     struct http_call *call; /* NULL while idle */
+    bool was_opened;        /* on_open has been called */
     bool used;              /* the connection has carried an earlier call */
     bool reply_began;       /* a part of the reply has arrived */
     bool done;              /* the connection carries no more calls */
@@ -130,7 +131,7 @@ static int on_message_complete(llhttp_t *parser)
     connection->used = true;
     connection->since_ms = tcp_time_ms(connection->tcp.hub);
     finish(call, &response);
-    return connection->tcp.closing || connection->done ? HPE_USER : 0;
+    return connection->tcp.state == TCP_CLOSED || connection->done ? HPE_USER : 0;
 }
 
 static const llhttp_settings_t parser_callbacks = {
@@ -160,7 +161,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
 
     connection->reply_began = true;
     llhttp_errno_t code = llhttp_execute(&connection->parser, bytes, length);
-    if (tcp->closing) {
+    if (tcp->state == TCP_CLOSED) {
         return NULL;
     }
     if (connection->done) {
@@ -257,7 +258,7 @@ static void on_lost(struct tcp_connection *tcp, const char *why)
     struct error error;
 
     client->connection_count--;
-    if (tcp->connecting) {
+    if (!connection->was_opened) {
         client->connecting_count--;
         if (!client->closing) {
             on_refused(client, why != NULL ? why : "closed");
@@ -292,6 +293,7 @@ static void on_open(struct tcp_connection *tcp)
     struct http_client_connection *connection = connection_of(tcp);
 
     connection->since_ms = tcp_time_ms(tcp->hub);
+    connection->was_opened = true;
     connection->client->connecting_count--;
     assign_calls(connection->client);
 }
@@ -311,8 +313,8 @@ static void open_connection(struct http_client *client)
 
 static bool is_idle(const struct http_client_connection *connection)
 {
-    return connection->call == NULL && !connection->done && !connection->tcp.connecting &&
-           !connection->tcp.closing;
+    return connection->call == NULL && !connection->done && connection->tcp.state != TCP_CONNECTING &&
+           connection->tcp.state != TCP_CLOSED;
 }
 
 /* True if more calls wait than connections are being opened, and the limit allows another one. */
@@ -345,7 +347,7 @@ static void check_timeouts(struct tcp_connection *tcp, uint64_t now_ms)
 {
     const struct http_client_connection *connection = connection_of(tcp);
 
-    if (tcp->connecting && now_ms - connection->since_ms >= CONNECT_MS) {
+    if (tcp->state == TCP_CONNECTING && now_ms - connection->since_ms >= CONNECT_MS) {
         tcp_lose(tcp, N_("it does not answer"));
     } else if (connection->call == NULL && now_ms - connection->since_ms >= IDLE_MS) {
         tcp_close(tcp);

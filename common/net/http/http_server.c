@@ -342,7 +342,7 @@ static int on_message_complete(llhttp_t *parser)
     connection->last = !exchange->keeps_alive || connection->tcp.hub->closing;
     enqueue_request(connection);
     dispatch(exchange, text_of(llhttp_method_name((llhttp_method_t)parser->method)));
-    return connection->tcp.closing || connection->last ? HPE_USER : 0;
+    return connection->tcp.state == TCP_CLOSED || connection->last ? HPE_USER : 0;
 }
 
 static const llhttp_settings_t parser_callbacks = {
@@ -379,7 +379,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
         llhttp_resume_after_upgrade(parser);
         code = llhttp_execute(parser, rest, (size_t)(bytes + length - rest));
     }
-    if (code != HPE_OK && !connection->last && !tcp->closing) {
+    if (code != HPE_OK && !connection->last && tcp->state != TCP_CLOSED) {
         refuse(connection, HTTP_BAD_REQUEST, "this is not an HTTP/1.1 request");
     }
     pause_if_full(tcp);
@@ -460,8 +460,8 @@ static void check_timeouts(struct tcp_connection *tcp, uint64_t now_ms)
     struct http_connection *connection = connection_of(tcp);
     uint64_t elapsed_ms = now_ms - connection->since_ms;
     uint64_t idle_max_ms = connection->used ? IDLE_MS : REQUEST_MS;
-    bool is_stalled = tcp->writing && now_ms - tcp->progress_ms >= STALL_MS;
-    bool is_idle = !tcp->writing && connection->exchanges == NULL && connection->parsing == NULL;
+    bool is_stalled = tcp->state == TCP_WRITING && now_ms - tcp->progress_ms >= STALL_MS;
+    bool is_idle = tcp->state != TCP_WRITING && connection->exchanges == NULL && connection->parsing == NULL;
 
     if (is_stalled || (is_idle && elapsed_ms >= idle_max_ms)) {
         tcp_close(tcp);
