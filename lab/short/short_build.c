@@ -29,9 +29,6 @@ int short_build(struct run_options *run, const char *folder, char program[PATH_M
     if (task_find(&task, run->part, error) != 0 || task_choose_short(&task, error) != 0) {
         return error->code;
     }
-    if (run->rule == NULL && task_check_short_place(&task, error) != 0) {
-        return error->code;
-    }
     const char *file = run->rule != NULL ? run->rule : find_source(&task, source);
     run->showed_own_rule = short_source_is_edited(file, task.name);
     run->short_program = config_text(SHORT_BUILT_VARIABLE, NULL);

@@ -17,8 +17,7 @@ from harness import ROOT, Failure, Row, environment_without, median, ratio_row, 
 
 CHECKOUTS = [ROOT, *filter(None, [os.environ.get("REFERENCE_ORDEM")])]
 OTHER_PARTS = ["parte2-multipub", "parte3-sequencer", "parte4-leader", "parte5-chat", "paxos"]
-# With the file, `down` also works in an earlier version, whose service `image` has no container.
-COMPOSE = ["docker", "compose", "--file=docker-compose.yml", f"--project-name=ordem-bench-{os.getpid()}"]
+COMPOSE = ["docker", "compose", f"--project-name=ordem-bench-{os.getpid()}"]
 
 
 @contextlib.contextmanager

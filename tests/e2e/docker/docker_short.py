@@ -7,7 +7,6 @@ FOLDERS=parte1,parte3 selects folders, and STARTS=10 repeats each race.
 import contextlib
 import os
 import re
-import shutil
 import sys
 
 from containers import check, comment, eventually, fresh_clone, main, other_user, run
@@ -120,14 +119,6 @@ def ignores_the_full_program(group):
     rule.write_text(original)
 
 
-def refuses_a_misplaced_program(group):
-    misplaced = shutil.copy(group.folder / "short.c", group.folder.parent)
-    group.start()
-    is_refused = "short.c would be ignored" in group.up.output() and group.up.status()
-    check("a short.c beside short/ ends `up`", is_refused, group.up.output()[-3000:])
-    os.remove(misplaced)
-
-
 def survives_a_restart(group):
     with edited(group, START, START + COUNT_STARTS):
         group.race()
@@ -171,7 +162,7 @@ def story():
     chosen = tuple(os.environ.get("FOLDERS", "").split(","))
     chapters = {
         "parte1-multicast": [shows_the_lesson, explains_mistakes],
-        "parte2-multipub": [shows_the_lesson, ignores_the_full_program, refuses_a_misplaced_program],
+        "parte2-multipub": [shows_the_lesson, ignores_the_full_program],
         "parte3-sequencer": [shows_the_lesson, shows_the_first_edit, runs_an_edit_beside_the_running_up],
         "parte4-leader": [shows_the_lesson, survives_a_restart],
         "paxos": [shows_the_lesson, goes_on_with_a_majority],

@@ -223,23 +223,6 @@ def notices(clone, command, words):
     return printed
 
 
-# No sanitizer: the copy is built without sanitizers.
-def test_a_short_program_beside_its_folder_is_refused_until_it_is_moved():
-    with copied_repository() as clone:
-        misplaced = Path(clone, "parte1-multicast/short.c")
-        misplaced.write_text(SOURCES["parte1"].read_text() + "/* an edit */\n")
-        advice = "parte1-multicast/short.c would be ignored. If it has your edits, move it to"
-        commands = [f"build/lab {name} parte1 --short" for name in ("run", "play", "demo", "try")]
-        for command in commands + ["make build/parte1-short"]:
-            status, printed = type_in(clone, f"{command} </dev/null")
-            assert status != 0 and advice in " ".join(printed.split()), (command, printed)
-
-        run = "build/lab run parte1 --short --writers 1 --ops 3"
-        assert type_in(clone, f"{run} --rule {misplaced}")[0] == 0
-        misplaced.replace(Path(clone, "parte1-multicast/short/short.c"))
-        assert type_in(clone, run)[0] == 0
-
-
 def test_compare_begins_with_the_part_the_program_and_the_time():
     with scratch_folder() as folder:
         for options, title in ([], "full program"), (["--short"], "short.c"):

@@ -8,7 +8,6 @@ course/tests/exercises/search-misses.txt lists it.
     ONLY=text          only the rows with this text in their name or group
     SEEDS=3            how many seeds
     WITHOUT=tactic     switches a tactic off
-    REFERENCE_ORDEM=…  a built checkout of another version: its `lab try` gets the same rows and seeds
 """
 
 import os
@@ -27,7 +26,6 @@ from wrong_programs import GROUPS, Row, table_of
 SEEDS = range(1, int(os.environ.get("SEEDS") or 3) + 1)
 ONLY = os.environ.get("ONLY", "")
 WITHOUT = ["--without", os.environ["WITHOUT"]] if os.environ.get("WITHOUT") else []
-REFERENCE = os.environ.get("REFERENCE_ORDEM")
 
 
 @dataclass
@@ -60,38 +58,24 @@ def try_here(row: Row, folder, seed):
     return Result(level if is_find(row, level, *guarantee) else None, int(work))
 
 
-def try_reference(row: Row, folder, seed):
-    """Older versions have no search_row. `lab try` also shrinks the run that it saves, and takes longer."""
-    with tempfile.TemporaryDirectory(dir=folder) as own:
-        lab = os.path.join(os.path.abspath(REFERENCE), "build/lab")
-        if run(own, lab, "try", *row.arguments(folder), "--seed", seed).returncode == 0:
-            return Result(None)
-        saved = os.path.join(own, f"runs/try-{row.exercise}-node/run")
-        if not os.path.exists(saved):
-            return Result("no-verdict" if is_find(row, "no-verdict") else None)
-        with open(saved, encoding="utf-8") as file:
-            guarantee, level = file.read().split()[:2]
-        return Result(level if is_find(row, level, guarantee) else None)
-
-
-def try_seeds(attempt, row: Row, folder):
+def try_seeds(row: Row, folder):
     gentle = {level.key for level in levels(row.exercise) if level.kind == "gentle"}
     results = []
     for seed in SEEDS:
-        results.append(attempt(row, folder, str(seed)))
+        results.append(try_here(row, folder, str(seed)))
         if results[-1].level in gentle:
             break
     return results
 
 
-def print_table(attempt, folder):
+def print_table(folder):
     """Returns the names of the rows that every seed misses."""
     missed, sums = [], []
     for group, make_rows in GROUPS.items():
         rows = [row for row in make_rows() if ONLY in row.name or ONLY == group]
         found = Counter()
         with ThreadPoolExecutor(os.cpu_count()) as pool:
-            for row, results in zip(rows, pool.map(lambda row: try_seeds(attempt, row, folder), rows)):
+            for row, results in zip(rows, pool.map(lambda row: try_seeds(row, folder), rows)):
                 print(f"{row.name[:64]:64}", ", ".join(map(str, results)), flush=True)
                 finds = [result.level is not None for result in results]
                 found.update(every=all(finds), some=any(finds))
@@ -107,9 +91,7 @@ def main():
         sys.exit(f"WITHOUT names no tactic. There are: {', '.join(tactics)}")
     known = {" ".join(words) for words in table_of("search-misses.txt")}
     with tempfile.TemporaryDirectory() as folder:
-        if REFERENCE:
-            print_table(try_reference, folder)
-        unknown = [name for name in print_table(try_here, folder) if name not in known]
+        unknown = [name for name in print_table(folder) if name not in known]
     for name in unknown:
         print(f"every seed misses {name}, which is not in search-misses.txt")
     return bool(unknown)

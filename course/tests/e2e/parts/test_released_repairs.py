@@ -1,12 +1,11 @@
 #!/usr/bin/python3
-"""A short program that a student repaired with version 1.7.0 keeps working."""
+"""The runs that version 1.7.0 saved for a repaired short program keep their verdicts."""
 
 import json
 import sys
 from pathlib import Path
 
-from released import saved, saved_short_runs
-from short_group import Group, compile_short
+from released import saved_short_runs
 from tap import main
 
 
@@ -40,19 +39,6 @@ def long_a_saved_run_keeps_its_two_nodes_and_does_not_fail_a_program_for_three()
         assert "only two nodes" in done.stdout and "exits with status 7" in done.stdout, done
         done = try_short("parte3", "three.c", "--level", "catch-up")
         assert done.returncode == 0, done
-
-
-# No sanitizer: it compiles its own program
-def long_a_repair_of_1_7_lets_a_late_node_catch_up_on_rabbitmq():
-    with saved("short", "d6af284f") as folder, Group("parte3") as group:
-        source = Path(folder, "parte3_hello.c").read_text(encoding="utf-8")
-        built = compile_short("parte3", group.folder, lambda _: source)
-        sequencer, ana = group.add("sequencer", [built, "sequencer"]), group.add("ana", [built])
-        ana.type("SET x 1")
-        ana.wait_for_events("deliver")
-        bia = group.add("bia", [built])
-        bia.wait_for_events("deliver")
-        assert bia.get("x") == "1" and "bia asks from #1" in sequencer.screen()
 
 
 if __name__ == "__main__":
