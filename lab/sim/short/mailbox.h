@@ -1,6 +1,6 @@
-/* The memory that the engine shares with the processes of a short program.
+/* The memory that the engine shares with a process of a short program.
  *
- * Only one of them runs at a time. The engine writes an event, and wakes the process with a byte on a socket.
+ * Only one process runs at a time. The engine writes an event, and wakes the process with a byte on a socket.
  * The process appends its acts, and answers with a byte. The acts of a process that dies remain readable. */
 #ifndef ORDEM_SHORT_MAILBOX_H
 #define ORDEM_SHORT_MAILBOX_H
@@ -45,7 +45,7 @@ enum act_kind {
     ACT_FILE_CALL, /* only the one after which the process is killed; its bytes name the call */
 
     /* These have no effect. A process reports them only for a trace. */
-    ACT_HOLD,         /* its number is that of the command */
+    ACT_HOLD,         /* its bytes are the command, and its number is the sequence number or 0 */
     ACT_DISCARD,      /* the same */
     ACT_CANCEL_TIMER, /* its bytes are a struct timer_change */
 };

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """`lab grade` grades the repairs of the short programs, in its sandbox."""
 
+import ctypes
 import json
 import os
 import shutil
@@ -10,7 +11,7 @@ import tempfile
 
 from files import read, write
 from grading import column, grades_in, need_sandbox, rule, table
-from ordem import ROOT, lab
+from ordem import ROOT, Skip, lab
 from tap import main
 
 SHORT = "parte3-sequencer/short/short.c"
@@ -153,6 +154,68 @@ def long_paxos_and_the_chat_are_graded_and_a_page_is_in_the_teachers_language():
             status, text, rows = grade(folder, "--level", "restart", task=part, **portuguese)
             assert status == 0 and column(rows, "points") == {"ana": "1", "bia": "0"}, text
             assert "reinicia" in page(folder, "bia") and "killed" not in page(folder, "bia")
+
+
+# Tier: submission
+def long_a_project_is_graded_only_by_its_name():
+    path = "parte1-multicast/short/short.c"
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana.c", repaired("repairs/parte1.causal", path=path))
+        write(folder, "class/bia.c", repaired("repairs/parte1.fifo", path=path))
+        write(folder, "class/caio.c", read(ROOT, path))
+        for options, points, most in (
+            (["--points", write(folder, "all", "* 1\n")], {"ana": "0", "bia": "0", "caio": "0"}, "1"),
+            (
+                ["--points", write(folder, "two", "fifo 1\ncausal 2\n")],
+                {"ana": "3", "bia": "1", "caio": "0"},
+                "3",
+            ),
+            (["--level", "causal"], {"ana": "1", "bia": "0", "caio": "0"}, "1"),
+        ):
+            _, text, rows = grade(folder, "--short", *options, task="parte1")
+            assert column(rows, "points") == points and rows["ana"]["most"] == most, text
+
+
+# A node stops if its probe reaches something that the nodes could share.
+PROBES = {
+    "nothing": "false",
+    "writes": 'fopen64("../common.txt", "w") != NULL',
+    "reads": 'fclose(fopen("own.txt", "w")) == 0 && !node_has_role("sequencer") && fopen64("../sequencer/own.txt", "r")',
+    "memory": "syscall(SYS_shmget, 0, 0, 0) >= 0 || errno != EPERM",
+    "mailbox": "finds_foreign_mark()",
+}
+PROBE_HELPERS = """#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include "common/short/short.h"
+static bool finds_foreign_mark(void) {
+    char own = node_name()[4], mark = 0;
+    struct stat status;
+    for (int file = 3; file < 64; file++) {
+        if (fstat(file, &status) == 0 && status.st_size > 512 * 1024 && pread(file, &mark, 1, status.st_size - 1) == 1) {
+            pwrite(file, &own, 1, status.st_size - 1);
+            if (mark != 0 && mark != own) { return true; }
+        }
+    }
+    return false;
+}
+"""
+
+
+# Tier: submission
+def long_the_nodes_of_a_submission_share_no_file_and_no_memory():
+    landlock_create_ruleset, ask_for_version = 444, 1
+    if ctypes.CDLL(None).syscall(landlock_create_ruleset, None, 0, ask_for_version) < 1:
+        raise Skip("this kernel has no Landlock")
+    start = "node_start(argc, argv, roles);"
+    with tempfile.TemporaryDirectory() as folder:
+        for name, probe in PROBES.items():
+            program = UNEDITED.replace(start, f"{start} if ({probe}) {{ return 1; }}")
+            write(folder, f"class/{name}.c", PROBE_HELPERS + program)
+        _, text, rows = grade(folder, "--short", "--level", "order", TRY_RUNS="16")
+        assert column(rows, "order") == dict.fromkeys(PROBES, "holds"), text
 
 
 def test_options_that_do_not_fit_a_short_program_are_refused():

@@ -36,7 +36,7 @@ def long_a_saved_run_keeps_its_two_nodes_and_does_not_fail_a_program_for_three()
         Path(folder, "three.c").write_text(for_three, encoding="utf-8")
 
         done = try_short("parte3", "three.c", "--again", "catch-up")
-        assert "only two nodes" in done.stdout and "exits with status 7" in done.stdout, done
+        assert "with the nodes ana,bia)" in done.stdout and "exits with status 7" in done.stdout, done
         done = try_short("parte3", "three.c", "--level", "catch-up")
         assert done.returncode == 0, done
 

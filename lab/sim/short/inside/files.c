@@ -13,6 +13,7 @@
 FILE *__real_fopen(const char *path, const char *mode);
 FILE *__real_freopen(const char *path, const char *mode, FILE *file);
 int __real_open(const char *path, int flags, ...);
+int __real_chdir(const char *path);
 int __real_fflush(FILE *file);
 int __real_fclose(FILE *file);
 ssize_t __real_write(int file, const void *bytes, size_t size);
@@ -27,7 +28,7 @@ int __real_unlink(const char *path);
 /* Gives up on a path outside the run's folder, because other runs would share that file. */
 static void check_path(const char *path)
 {
-    bool leaves_folder = path[0] == '/' || strstr(path, "../") != NULL;
+    bool leaves_folder = path[0] == '/' || strstr(path, "../") != NULL || strcmp(path, "..") == 0;
 
     if (leaves_folder && strcmp(path, "/dev/null") != 0) {
         inside_give_up(_("Each run has a folder of its own. Name the file without / or .. before it."));
@@ -74,6 +75,12 @@ int __wrap_open(const char *path, int flags, ...)
 int __wrap_creat(const char *path, mode_t mode)
 {
     return __wrap_open(path, O_WRONLY | O_CREAT | O_TRUNC, mode);
+}
+
+int __wrap_chdir(const char *path)
+{
+    check_path(path);
+    return __real_chdir(path);
 }
 
 /* ---- writing ---- */

@@ -73,8 +73,10 @@ static void report(struct act act, const char *bytes)
  * trace. */
 void inside_remark(struct act act, const void *bytes)
 {
-    if (inside_incarnation.mailbox->has_trace &&
-        inside_incarnation.mailbox->act_count < MAILBOX_ACTS_MAX / 16) {
+    const struct mailbox *mailbox = inside_incarnation.mailbox;
+
+    if (mailbox->has_trace && mailbox->act_count < MAILBOX_ACTS_MAX / 16 &&
+        mailbox->byte_count + act.length < MAILBOX_BYTES_MAX / 16) {
         report(act, bytes);
     }
 }
@@ -136,19 +138,27 @@ void node_deliver(cJSON *command)
     mark_printed();
 }
 
+static void remark_on_command(enum act_kind kind, const cJSON *command)
+{
+    char *json = inside_print(command);
+
+    inside_remark((struct act){kind, (unsigned)command_seq(command), .length = strlen(json)}, json);
+    free(json);
+}
+
 void __real_node_report_hold(const cJSON *command, int missing_seq);
 void __real_node_report_discard(const cJSON *command);
 
 void __wrap_node_report_hold(const cJSON *command, int missing_seq)
 {
     __real_node_report_hold(command, missing_seq);
-    inside_remark((struct act){ACT_HOLD, (unsigned)command_seq(command)}, "");
+    remark_on_command(ACT_HOLD, command);
 }
 
 void __wrap_node_report_discard(const cJSON *command)
 {
     __real_node_report_discard(command);
-    inside_remark((struct act){ACT_DISCARD, (unsigned)command_seq(command)}, "");
+    remark_on_command(ACT_DISCARD, command);
 }
 
 /* ---- listeners ---- */

@@ -46,6 +46,8 @@ MISSING(uv_tcp_init, USE_MESSAGES)
 MISSING(uv_udp_init, USE_MESSAGES)
 MISSING(uv_pipe_init, USE_MESSAGES)
 MISSING(socket, USE_MESSAGES)
+MISSING(shm_open, USE_MESSAGES)
+MISSING(shmget, USE_MESSAGES)
 
 /* node.c cancels the alarm when it stops. */
 unsigned __wrap_alarm(unsigned seconds)
