@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests the repairs of the short programs: the models in course/repairs/, and course/tests/repairs/.
+"""Tests the repairs and projects of the short programs: the models in course/repairs/, and tests/repairs/.
 
 The name of a patch is PART.LEVEL, for a model, or PART.LEVEL.right-WHAT or PART.LEVEL.wrong-WHAT. A patch
 whose first line begins with "After the model" applies to the result of that task's model."""
@@ -19,9 +19,19 @@ from short_group import compile_short, head_of
 from short_tasks import TASKS, Terminals
 from tap import main
 
-MODELS = sorted(Path(ROOT, "course/repairs").glob("*.patch"))
+WITHOUT_LEVEL = [Path(ROOT, f"course/repairs/parte3.{name}.patch") for name in ("command", "node")]
+MODELS = sorted(set(Path(ROOT, "course/repairs").glob("*.patch")) - set(WITHOUT_LEVEL))
 OTHERS = sorted(Path(ROOT, "course/tests/repairs").glob("*.patch"))
 FIRST_LEVEL = {"parte3": "order", "parte4": "order", "paxos": "order", "parte5": "crash"}
+
+# For each level of docs/projects.md: the options of its experiment with `lab run`, and the guarantees that it gains.
+PROJECTS = {
+    ("parte1", "reliable"): ("--loss 0.2 --duplicate 0.2", ["delivery", "no_duplicates"]),
+    ("parte1", "fifo"): ("--delay 0-300ms", ["fifo"]),
+    ("parte1", "causal"): ("--race", ["causal"]),
+    ("parte2", "causal"): ("--race", ["causal"]),
+    ("parte4", "takeover"): ("--kill leader@1s --ops 60 --rate 4", ["delivery", "total_order"]),
+}
 
 
 def task_of(patch):
@@ -58,12 +68,13 @@ def compile_all(patches):
 
 # No sanitizer: it runs only the compiler
 def test_each_patch_applies_and_compiles_without_warnings():
-    assert sorted(map(task_of, MODELS)) == sorted(TASKS)
-    compile_all(MODELS + OTHERS)
+    assert sorted(map(task_of, MODELS)) == sorted([*TASKS, *PROJECTS])
+    compile_all([*MODELS, *OTHERS, model_of("parte3", "command")])
+    subprocess.run(["git", "apply", "--check", model_of("parte3", "node")], cwd=ROOT, check=True)
 
 
 def test_each_task_has_another_right_repair_and_two_mistakes():
-    for task in TASKS:
+    for task in [*TASKS, *PROJECTS]:
         kinds = [patch.name.split(".")[2].split("-")[0] for patch in OTHERS if task_of(patch) == task]
         assert kinds.count("right") >= 1 and kinds.count("wrong") >= 2, (task, kinds)
 
@@ -93,7 +104,20 @@ def is_refuted(patch):
 def long_each_model_holds_at_its_level_and_at_the_first():
     for patch in MODELS:
         part, level = task_of(patch)
-        assert holds(patch, level) and holds(patch, FIRST_LEVEL[part]), patch.name
+        assert holds(patch, level), patch.name
+        assert (part, level) in PROJECTS or holds(patch, FIRST_LEVEL[part]), patch.name
+
+
+# No sanitizer: the simulation is a plain build
+def test_the_model_of_each_project_holds_in_a_short_search():
+    for part, level in PROJECTS:
+        assert holds(model_of(part, level), level, TRY_RUNS="100"), (part, level)
+
+
+# No sanitizer: the simulation is a plain build
+def test_fifo_order_is_weaker_than_causal_order_and_a_takeover_needs_both_followers():
+    assert not holds(model_of("parte1", "fifo"), "causal", TRY_RUNS="400")
+    assert is_refuted(Path(ROOT, "course/tests/repairs/parte4.takeover.wrong-does-not-share.patch"))
 
 
 def long_each_right_repair_in_other_habits_holds():
@@ -202,6 +226,19 @@ def long_real_processes_of_a_model_survive_the_faults_of_its_level():
                 options = ["--rule", f"{folder}/mine.c", "--seed", str(seed)]
                 status, out, err = lab(*run, *options, AMQP_URL=shared_broker().url)
                 assert status == 0, (part, level, seed, out + err)
+
+
+def long_a_program_that_passes_a_project_gets_its_guarantees_on_real_processes():
+    for patch in MODELS + [patch for patch in OTHERS if ".right-" in patch.name]:
+        if task_of(patch) not in PROJECTS:
+            continue
+        options, gained = PROJECTS[task_of(patch)]
+        with scratch_folder() as folder:
+            Path(folder, "mine.c").write_text(patched(patch))
+            run = ["run", task_of(patch)[0], "--rule", f"{folder}/mine.c", "--out", f"{folder}/out", "--json"]
+            _, out, err = lab(*run, "--short", *options.split(), AMQP_URL=shared_broker().url)
+        verdicts = json.loads(out)["verdicts"]
+        assert all(verdicts[name]["outcome"] == "holds" for name in gained), (patch.name, out + err)
 
 
 if __name__ == "__main__":
