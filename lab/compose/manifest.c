@@ -91,6 +91,36 @@ void manifest_read_nodes(const char *folder, struct arguments *nodes)
     arguments_free(&running);
 }
 
+static bool are_equal(const struct arguments *one, const struct arguments *other)
+{
+    for (size_t i = 0; one->count == other->count && i < one->count; i++) {
+        if (strcmp(one->items[i], other->items[i]) != 0) {
+            return false;
+        }
+    }
+    return one->count == other->count;
+}
+
+bool manifest_has_other_nodes(const char *folder, const struct arguments *nodes)
+{
+    struct arguments running = {0};
+    struct buffer content = {0};
+    bool has_list = false;
+    bool has_same_list = false;
+
+    group_list_running(folder, &running);
+    for (size_t i = 0; i < running.count && !has_same_list; i++) {
+        struct arguments listed = {0};
+        add_names(&listed, read_variable(folder, running.items[i], "MEMBERS", &content));
+        has_list |= listed.count > 0;
+        has_same_list = are_equal(&listed, nodes);
+        arguments_free(&listed);
+    }
+    buffer_free(&content);
+    arguments_free(&running);
+    return has_list && !has_same_list;
+}
+
 const char *manifest_find_target(const char *folder, const struct part_plan *plan, const char *node,
                                  char room[PATH_MAX])
 {

@@ -56,6 +56,22 @@ void race_screen_begin(const struct part_plan *plan)
 
 /* ---- the replicas, side by side ---- */
 
+/* With five replicas, the word "deliver" and the padding of the other verbs would leave no room for the key.
+ */
+static void shorten_steps(struct column *column)
+{
+    const char *delivery = _("deliver {1}");
+    size_t verb_length = strcspn(delivery, "{");
+
+    for (struct column_cell *cell = column->cells; cell < column->cells + column->count; cell++) {
+        if (strncmp(cell->text, delivery, verb_length) == 0) {
+            memmove(cell->text, cell->text + verb_length, strlen(cell->text + verb_length) + 1);
+        } else {
+            column_remove_padding(cell);
+        }
+    }
+}
+
 static void print_replicas(const struct screen *screen, void (*fill)(struct column *, const struct screen *,
                                                                      const struct tracked_replica *))
 {
@@ -66,6 +82,9 @@ static void print_replicas(const struct screen *screen, void (*fill)(struct colu
         size_t room = COLUMNS / tracker->replica_count - strlen(GAP);
         columns[i] = (struct column){.margin = GAP, .width = MIN(REPLICA_WIDTH, room)};
         fill(&columns[i], screen, &tracker->replicas[i]);
+        if (tracker->replica_count == RACE_REPLICAS_MAX) {
+            shorten_steps(&columns[i]);
+        }
         if (columns[i].count == 0) {
             column_add(&columns[i], STYLE_FAINT, text_of(_("(nothing)")));
         }

@@ -44,11 +44,27 @@ static void add_send(struct guide_race *race, const struct log_record *line)
     }
 }
 
+/* The members that are not replicas share one bit. */
+static void add_settings(struct guide_race *race, const struct log_record *line)
+{
+    size_t index = 0;
+
+    while (index < race->replicas->count && !text_is(line->node, race->replicas->items[index])) {
+        index++;
+    }
+    uint64_t bit = UINT64_C(1) << index % 64;
+    race->with_settings =
+        text_is(line->event, "start") ? race->with_settings & ~bit : race->with_settings | bit;
+}
+
 void guide_race_add(struct guide_race *race, const struct group_log *log)
 {
     const struct log_record *line = &log->record;
 
-    race->has_users_network |= text_is(line->event, "fault") && text_is(line->fault, "settings");
+    if (text_is(line->event, "start") ||
+        (text_is(line->event, "fault") && text_is(line->fault, "settings"))) {
+        add_settings(race, line);
+    }
     if (race->has_lag && text_is(line->event, "send")) {
         add_send(race, line);
     }
@@ -118,7 +134,8 @@ int guide_race_open(struct guide_race *race, uv_loop_t *loop, struct error *erro
 int guide_race_begin_lag(struct guide_race *race, struct error *error)
 {
     /* The members log neither kind of lag until it delays a command. */
-    race->has_users_network |= config_text("LAG_MS", NULL) != NULL || access(PATH_OF_FAULTS(race), F_OK) == 0;
+    race->has_users_network = race->with_settings != 0 || config_text("LAG_MS", NULL) != NULL ||
+                              access(PATH_OF_FAULTS(race), F_OK) == 0;
 
     if (race->has_users_network || !guide_race_writes_at_two_nodes(race->plan)) {
         return 0;

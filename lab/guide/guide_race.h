@@ -24,6 +24,8 @@ struct guide_race {
 
     /* Private. */
 
+    uint64_t
+        with_settings; /* a bit for each member that has logged settings of the network since its start */
     struct group_seat seat;
     struct tracker tracker;
     char targets[GUIDE_RACE_WRITES][PATH_MAX];

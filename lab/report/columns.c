@@ -107,6 +107,16 @@ void column_add_step_of_kind(struct column *column, enum event_kind kind, struct
     buffer_free(&step);
 }
 
+void column_remove_padding(struct column_cell *cell)
+{
+    char *gap = strchr(cell->text, ' ');
+
+    if (gap != NULL) {
+        const char *command = gap + strspn(gap, " ");
+        memmove(gap + 1, command, strlen(command) + 1);
+    }
+}
+
 bool event_is_step(const struct history *history, uint32_t number)
 {
     const struct event *event = &history->events[number];

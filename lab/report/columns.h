@@ -47,6 +47,9 @@ void column_add_step(struct column *column, const struct history *history, uint3
 /* The same without a history. `command` is "#2 x = 1", or "#2" for a copy. */
 void column_add_step_of_kind(struct column *column, enum event_kind kind, struct text command);
 
+/* A verb is padded to line up with "deliver". Without that word, the padding only takes the value's room. */
+void column_remove_padding(struct column_cell *cell);
+
 /* Adds the replica's steps that are about writes of this key, or "(nothing)". Accepts HISTORY_NONE. */
 void column_add_steps(struct column *column, const struct history *history, uint32_t replica,
                       const char *key);

@@ -1,6 +1,7 @@
 /* The guide's table, on generated logs of rules such as students write, correct and wrong. The network
- * reorders and duplicates, some commands have an effect that the guide does not know, and a fourth replica
- * joins. The test keeps each replica's true store, and compares the last verdict on each key with it. */
+ * reorders and duplicates, some commands have an effect that the guide does not know, or learns from
+ * `stored`, and a fourth replica joins. The test keeps each replica's true store, and compares the last
+ * verdict on each key with it. */
 #include "lab/guide/replica_table.h"
 
 #include "common/base/random.h"
@@ -55,6 +56,7 @@ struct run {
     uint64_t seed;
     struct random random;
     bool has_unknown_commands;
+    bool has_stored; /* it has APPEND, and its deliveries show the stored value */
 
     struct sent writes[WRITES]; /* a write's index + 1 is its seq */
     int write_count;
@@ -210,6 +212,9 @@ static void log_step(struct run *run, int r, const char *event, int write)
     }
     if (strcmp(event, "deliver") == 0) {
         buffer_add_format(&fields, ",\"ordem_local\":%d", ++run->replicas[r].deliveries);
+        if (run->has_stored && strcmp(sent->type, "APPEND") == 0) {
+            buffer_add_format(&fields, ",\"stored\":\"%s\"", run->replicas[r].store[sent->key]);
+        }
     }
     add_line(run, r, event, buffer_string(&fields));
     buffer_free(&fields);
@@ -323,6 +328,11 @@ static void send_write(struct run *run)
     uint64_t choice = run->has_unknown_commands ? random_below(&run->random, 12) : 11;
     uint64_t keys = run->seed % 3 == 0 ? 2 : KEYS; /* with two, more writes race */
 
+    if (run->has_stored) { /* on one key, a value depends on more writes than the guide keeps */
+        choice = random_below(&run->random, 12) == 0 ? 11 : 1;
+        keys = 1;
+    }
+
     run->writes[run->write_count] = (struct sent){.type = choice == 0  ? "CLEAR"
                                                           : choice < 4 ? "APPEND"
                                                                        : "SET",
@@ -366,6 +376,7 @@ static void play(enum rule rule, uint64_t seed)
     struct run run = {.rule = rule, .seed = seed, .random = {seed}};
 
     run.has_unknown_commands = seed % 2 == 0 && (has_numbers(rule) || !is_correct(rule));
+    run.has_stored = seed % 4 == 1 && !lets_last_writer_win(rule);
     run.values = memory_new_zeroed(1, sizeof *run.values);
     for (int r = 0; r < MEMBERS; r++) {
         replica_values_watch(run.values, names[r]);

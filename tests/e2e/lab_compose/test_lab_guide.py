@@ -214,6 +214,17 @@ def test_a_node_that_is_added_to_members_gets_a_column():
             assert len(folder.race("parte1", []).winners) == 4
 
 
+def test_a_running_guide_races_again_when_the_nodes_return_with_other_members():
+    """As `docker compose up -d` does, after a node was added."""
+    with Folder() as folder, Guide(folder, "parte1") as guide:
+        for races, nodes in enumerate((NODES, [*NODES, "node4"]), 1):
+            with Group(**folder.settings, MEMBERS=",".join(nodes)) as group:
+                for node in nodes:
+                    group.start(node, PROMPT_FIFO=f"{folder.name}/{node}.fifo")
+                wait_until(lambda: guide.text().count("✗ the replicas differ on race") == races, guide.text)
+                assert guide.last_table().splitlines()[0].split() == nodes
+
+
 def test_the_guide_of_parte3_waits_for_the_replay_after_a_restart():
     with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
         sequencer = store.start("sequencer", "sequencer")

@@ -12,7 +12,7 @@ from pathlib import Path
 from group_folder import NODES, Folder
 from ordem import ROOT, lab, program, wait_until
 from parte1_group import Group
-from running_guide import DIFFER, Guide, agree
+from running_guide import DIFFER, PARTE4, Guide, agree
 from tap import main
 
 
@@ -69,6 +69,16 @@ def test_the_guide_reads_members_with_spaces_as_a_short_program_does():
         listed = folder.path / "members"
         wait_until(lambda: listed.exists() and listed.read_text(), "the guide's list of members")
         assert listed.read_text().splitlines() == NODES
+
+
+def test_the_guide_names_the_follower_that_takes_over():
+    with Folder() as folder, Guide(folder, "parte4", "--short", *PARTE4, RACE="no") as guide:
+        guide.start(*PARTE4)
+        guide.elect("leader")
+        wait_until(lambda: "attach leader" in guide.text(), guide.text)
+        guide.stop("leader")
+        guide.elect("follower1")
+        guide.ends_with("follower1 is the leader now. To type there:", "docker compose attach follower1")
 
 
 def test_a_crash_names_the_node_and_the_command_that_shows_the_line():

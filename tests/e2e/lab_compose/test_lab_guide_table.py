@@ -238,6 +238,54 @@ def test_a_command_of_unknown_effect_is_shown_and_gets_no_verdict():
         guide.ends_with(AGREE)
 
 
+def incr(guide, name, number, total):
+    line = guide.delivery(
+        name, "x", None, command_type="INCR", message_uuid=f"incr-{number}", stored=str(total)
+    )
+    del line["value"]
+    return line
+
+
+def test_the_table_shows_the_value_that_a_replica_has_stored():
+    with played() as guide:
+        guide.deliver("x", "1", "1", "1")
+        removal = {"command_type": "DEL", "message_uuid": "del"}
+        guide.log(
+            *(
+                guide.delivery(name, "x", "", stored=left, **removal)
+                for name, left in zip(NODES, (None, "1", None))
+            )
+        )
+        guide.ends_with("x is not set  x is 1  x is not set", "✗ the replicas differ on x")
+
+
+def test_a_replica_that_lacks_an_old_incr_is_behind_and_one_that_repeats_it_differs():
+    with played() as guide:
+        guide.log(*(incr(guide, name, number, number) for number in range(1, 21) for name in NODES[:2]))
+        guide.log(*(incr(guide, "node3", number, number - 1) for number in range(2, 21)))
+        guide.ends_with(
+            "x is 20  x is 20  x is 19",
+            MORE_STEPS,
+            "… x differs for now: node3 lacks an earlier write",
+        )
+        guide.log(incr(guide, "node3", 1, 20))
+        guide.ends_with("x is 20  x is 20  x is 20", MORE_STEPS, AGREE)
+        guide.log(incr(guide, "node3", 1, 21))
+        guide.ends_with("x is 20  x is 20  x is 21", MORE_STEPS, "✗ the replicas differ on x")
+
+
+def test_the_table_of_many_nodes_compares_all_and_cuts_no_step_of_the_race():
+    for count in 4, 5, 7:
+        names = [f"node{number}" for number in range(1, count + 1)]
+        with played(("parte3", "sequencer", *names), LC_ALL="pt_BR.UTF-8") as guide:
+            guide.log(*race_of_parte3(guide, names))
+            guide.log(*(guide.step(name, "hold", "corrida", "2", seq=4) for name in names))
+            guide.log(*(guide.delivery(name, "corrida", "2", seq=4) for name in names))
+            wait_until(lambda: guide.text().count("✓") >= 2, guide.text)
+            tables = guide.text().split(" cat steps\n")[-1]
+            assert "…" not in tables and all(name in tables for name in names), tables
+
+
 # No sanitizer: it builds the ordinary programs.
 def long_the_table_follows_the_traits_of_a_new_command():
     """The first steps of the recipe for DEL in docs/extending.md."""
