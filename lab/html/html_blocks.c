@@ -3,12 +3,10 @@
  *
  *   counts    events, commands, texts
  *   columns   see enum column. Kind and flags are bytes; time and cause are distances. A, B and C hold a
- *             fault's name and delay, a completion's status, latency and value, a delivery's altered
- *             value, or the target and text of a line without a command. For a message of Paxos or the chat,
- *             A and B hold its step and its counter
- *   batches   for each event the size of its batch, and the commands in it
- *   commands  number, sender, key, value, type; then the UUIDs
- *   texts     lengths, then bytes
+ *             fault's name and delay, a completion's status, latency and value, a delivery's stored
+ *             and altered value, or the target and text of a line without a command. For a message of Paxos
+ * or the chat, A and B hold its step and its counter batches   for each event the size of its batch, and the
+ * commands in it commands  number, sender, key, value, type; then the UUIDs texts     lengths, then bytes
  *
  * Numbers are LEB128. Optional ones are stored as n + 1, or 0. Signed ones are zigzag-coded (0, -1, 1, -2,
  * …). Line, seq, epoch, ordem_local and place are differences from the same process's previous event. */
@@ -186,7 +184,11 @@ static void add_details(struct block *block, uint32_t number)
         b = optional(operation->latency_us);
         c = text_number(block, operation->value);
     } else if (event->kind == EVENT_DELIVER) {
-        uint32_t value = history_value_at(history, number);
+        uint32_t value = history_command_at(history, number)->value;
+        if (history_has_stored(history, number)) {
+            uint32_t stored = event->deliver.stored;
+            a = stored != NAMES_NONE ? text_number(block, stored) : add_text(block, text_of("null")) + 1;
+        }
         if (value != history->commands[event->command].value) {
             c = text_number(block, value);
         }

@@ -1,6 +1,8 @@
 /* Elections. Only the final state counts (E1 and E2 in Coulouris, Dollimore and Kindberg, Distributed
  * Systems). A node follows the leader of its last `leader` event. In the logs of `lab try`, it follows the
- * sender of the last command that it delivered. */
+ * sender of the last command that it delivered.
+ *
+ * A short program logs only that it leads, with `elect`, and that it no longer does, with `step_down`. */
 #include "lab/judge/judge_parts.h"
 
 #include <ctype.h>
@@ -11,6 +13,9 @@
 
 static bool is_choice(const struct history *history, const struct event *event)
 {
+    if (history->reports_leading && !history->about_election) {
+        return event->kind == EVENT_ELECT || event->kind == EVENT_STEP_DOWN;
+    }
     return event->kind == (history->logs_leader ? EVENT_LEADER : EVENT_DELIVER);
 }
 
@@ -158,6 +163,75 @@ static bool doubt_without_followers(struct verdict *verdict)
     return lacks_names;
 }
 
+/* ---- nodes that report only whether they themselves lead ---- */
+
+uint32_t find_lead_report(const struct history *history, const struct incarnation *incarnation,
+                          uint32_t event)
+{
+    uint32_t report = HISTORY_NONE;
+
+    for (size_t i = 0; i < incarnation->event_count && incarnation->events[i] != event; i++) {
+        enum event_kind kind = history->events[incarnation->events[i]].kind;
+        if (kind == EVENT_ELECT || kind == EVENT_STEP_DOWN) {
+            report = kind == EVENT_ELECT ? incarnation->events[i] : HISTORY_NONE;
+        }
+    }
+    return report;
+}
+
+/* Returns the latest report of a live node that still leads, but not that of the process `except`; or
+ * HISTORY_NONE. */
+static uint32_t find_latest_leader(const struct election *election, uint32_t except)
+{
+    const struct history *history = election->history;
+    uint32_t latest = HISTORY_NONE;
+
+    for (uint32_t p = 0; p < history->process_count; p++) {
+        if (p == except || !is_live(election, p)) {
+            continue;
+        }
+        uint32_t report = find_lead_report(history, history->processes[p].last_incarnation, HISTORY_NONE);
+        if (report != HISTORY_NONE &&
+            (latest == HISTORY_NONE || history_time(history, report) > history_time(history, latest))) {
+            latest = report;
+        }
+    }
+    return latest;
+}
+
+/* A killed leader also never steps down. So unless the lab knows all kills, a later line must show that the
+ * old leader is still there. */
+static void judge_reported_leaders(const struct election *election, struct verdict *verdict)
+{
+    const struct history *history = election->history;
+    uint32_t newer = find_latest_leader(election, HISTORY_NONE);
+
+    if (newer == HISTORY_NONE) {
+        verdict_doubt(verdict,
+                      _("no live node reports that it leads: let the nodes run until one takes over"));
+        return;
+    }
+    uint32_t older = find_latest_leader(election, history->events[newer].process);
+    if (older == HISTORY_NONE) {
+        sentence_add(&verdict->finding, history, _("only {1} leads in the end"), the_writer(newer));
+        return;
+    }
+    const struct incarnation *old_leader = history_incarnation_of(history, older);
+    uint32_t last_line = old_leader->events[old_leader->event_count - 1];
+    if (!history->trusted && !history_is_before(history, newer, last_line)) {
+        verdict_doubt_that(
+            verdict, _("{1} has logged nothing since {2} took over: type a SET at {1}, or add --killed {1}"),
+            the_writer(older), the_writer(newer));
+    } else if (verdict_break(verdict)) {
+        sentence_add(&verdict->finding, history, _("two leaders: {1} and {2}"), the_writer(older),
+                     the_writer(newer));
+        verdict_explain(verdict, _("{1} took over, but {2} is up and has not stepped down"),
+                        the_writer(newer), the_writer(older));
+        verdict_cite(verdict, older, newer,
+                     history_is_before(history, newer, last_line) ? last_line : HISTORY_NONE);
+    }
+}
+
 /* ---- the checks ---- */
 
 void judge_same_leader(struct judging *judging, struct verdict *verdict)
@@ -166,6 +240,10 @@ void judge_same_leader(struct judging *judging, struct verdict *verdict)
     const struct election election = election_of(history);
     uint32_t first = HISTORY_NONE; /* the choice of the first live node */
 
+    if (!history->about_election) {
+        judge_reported_leaders(&election, verdict);
+        return;
+    }
     if (doubt_without_followers(verdict)) {
         return;
     }

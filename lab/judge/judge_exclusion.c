@@ -217,7 +217,7 @@ void judge_entry(struct judging *judging, struct verdict *verdict)
             verdict_cite(verdict, request);
         }
     }
-    if (!asked && !history->trusted) {
+    if (!asked && (!history->trusted || history->reports_leading)) {
         verdict_exempt(verdict, _("no log has a request event"));
     } else if (verdict->count == 0 && still_waiting != HISTORY_NONE) {
         verdict_doubt_that(verdict, _("{1} still waits to enter: judge again after the nodes log stop"),

@@ -413,6 +413,21 @@ static void conclude(const struct judging *judging, const struct read_check *che
     }
 }
 
+/* The check tries orders that no replica has used. So a value that a replica has stored does not help. */
+static void doubt_effect(struct verdict *verdict, uint32_t command)
+{
+    const struct command_record *record = &verdict->history->commands[command];
+
+    if (record->effect == EFFECT_UNKNOWN && history_has_stored(verdict->history, record->delivery)) {
+        verdict_doubt_that(verdict,
+                           _("the judge cannot compute what a read must return after {1}: to test the reads, "
+                             "write only with SET"),
+                           the_name(record->type_name));
+    } else {
+        verdict_doubt_effect(verdict, command);
+    }
+}
+
 void judge_linearizable(struct judging *judging, struct verdict *verdict)
 {
     struct read_check check = {.unknown_effect = HISTORY_NONE};
@@ -427,7 +442,7 @@ void judge_linearizable(struct judging *judging, struct verdict *verdict)
             verdict,
             _("the clients' log is incomplete, or in several files: let all clients write to one file"));
     } else if (check.unknown_effect != HISTORY_NONE) {
-        verdict_doubt_effect(verdict, check.unknown_effect);
+        doubt_effect(verdict, check.unknown_effect);
     } else {
         judge_keys(&check, judging->history);
         conclude(judging, &check, verdict);

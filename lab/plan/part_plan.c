@@ -144,7 +144,9 @@ void part_plan_resolve(const struct part_plan *plan, unsigned nodes, char name[S
 {
     unsigned number = part_plan_find_alias(plan, nodes, text_of(name));
 
-    if (number > 0) {
+    if (number == 1 && plan->is_short) { /* another node may take over, so the alias stays a role */
+        text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->first_alias));
+    } else if (number > 0) {
         part_plan_name(MEMBER_NODE, number, name, SCHEDULE_TARGET_MAX);
     } else if (plan->leader_other != NULL && strcmp(name, plan->leader_other) == 0) {
         text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->leader_alias));
@@ -209,7 +211,8 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
         struct schedule_event *event = &schedule->events[i];
         resolve_aliases(plan, counts[MEMBER_NODE], brokers, event->target);
         struct text target = text_of(event->target);
-        event->is_role = text_is(target, plan->leader_alias) || text_is(target, plan->follower_alias);
+        event->is_role = text_is(target, plan->leader_alias) || text_is(target, plan->follower_alias) ||
+                         text_is(target, plan->first_alias);
         if (plan->has_broker && brokers == 0 && part_plan_broker(event->target) > 0) {
             /* The lab must not kill or pause the broker in AMQP_URL, because other programs may use it. */
             return error_set(error, ERROR_CONFIG, "--%s: this works only on a private broker; unset AMQP_URL",
@@ -223,6 +226,7 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
         snprintf(member.name, sizeof member.name, brokers > 1 ? "broker%u" : "broker", i);
         add_name(&names, member.name);
     }
+    add_name(&names, plan->is_short ? plan->first_alias : NULL);
     add_name(&names, plan->leader_alias);
     add_name(&names, plan->follower_alias);
     int code = schedule_complete(schedule, buffer_string(&names), error);

@@ -3,6 +3,7 @@
 #define ORDEM_SHORT_PROGRAM_H
 
 #include "lab/plan/part_plan.h"
+#include "lab/plan/run_options.h"
 
 #define SHORT_STUCK_SIGNAL    SIGPROF               /* ends a process that hangs in a loop or a call */
 #define SHORT_PART_VARIABLE   "LAB_PART"            /* the field `part` of a process's first log line */
@@ -13,6 +14,9 @@
 
 /* Describes the processes of a part's short program. */
 struct part_plan short_plan_of(const struct part_plan *full);
+
+/* Sets the command of --write. ERROR_CONFIG if command_define would not accept that name. */
+int short_set_write(struct run_options *options, struct text name, struct error *error);
 
 /* True if this file differs from the short.c that Ordem has for that part. False for a part of one's own. */
 bool short_source_is_edited(const char *path, const char *part);

@@ -69,6 +69,10 @@ static void describe_event(struct buffer *out, const struct history *history, ui
     describe_number(out, event->kind == EVENT_RECOVER ? "installed_seq" : "seq", event->seq);
     describe_number(out, "epoch", event->epoch);
     describe_number(out, "ordem_local", event->ordem_local);
+    if (history_has_stored(history, number)) {
+        buffer_add_string(out, event->deliver.stored != NAMES_NONE ? "  stored=" : "  stored=null");
+        describe_value(out, history, event->deliver.stored);
+    }
 }
 
 static void print_evidence(struct page *page, uint32_t number, size_t place_width, bool with_time)

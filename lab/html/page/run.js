@@ -307,6 +307,7 @@ class Run {
     for (const name of ["seq", "epoch", "ordem_local"]) {
       if (!Number.isNaN(block[name][i])) parts.push(`"${name}":${block[name][i]}`);
     }
+    if (kind === "deliver" && block.a[i] > 0) parts.push(`"stored":${textOf(block, block.a[i])}`);
     if (kind === "fault" && block.b[i] > 0) parts.push(`"delay_ms":${block.b[i] - 1}`);
     if (kind === "complete" && block.b[i] > 0) parts.push(`"latency_us":${block.b[i] - 1}`);
     return { text: `{${parts.join(",")}}`, rebuilt: true };

@@ -279,8 +279,8 @@ def test_the_table_of_many_nodes_compares_all_and_cuts_no_step_of_the_race():
         names = [f"node{number}" for number in range(1, count + 1)]
         with played(("parte3", "sequencer", *names), LC_ALL="pt_BR.UTF-8") as guide:
             guide.log(*race_of_parte3(guide, names))
-            guide.log(*(guide.step(name, "hold", "corrida", "2", seq=4) for name in names))
-            guide.log(*(guide.delivery(name, "corrida", "2", seq=4) for name in names))
+            guide.log(*(guide.step(name, "hold", "race", "2", seq=4) for name in names))
+            guide.log(*(guide.delivery(name, "race", "2", seq=4) for name in names))
             wait_until(lambda: guide.text().count("✓") >= 2, guide.text)
             tables = guide.text().split(" cat steps\n")[-1]
             assert "…" not in tables and all(name in tables for name in names), tables

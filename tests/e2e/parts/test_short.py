@@ -642,5 +642,76 @@ def long_each_run_of_the_table_breaks_only_what_the_page_says():
             assert verdicts["convergence"]["outcome"] == "holds", arguments  # the node has recovered
 
 
+# ---- commands and fields of one's own ----
+
+COMMANDS = r"""
+#include <stdio.h>
+#include <stdlib.h>
+static const char *incr(const char *value, const char *argument)
+{
+    static char sum[32];
+    snprintf(sum, sizeof sum, "%ld", atol(value) + (argument[0] != '\0' ? atol(argument) : 1));
+    return sum;
+}
+static const char *del(const char *value, const char *argument) { (void)value; (void)argument; return NULL; }
+static const char *half(const char *value, const char *argument) { (void)value; (void)argument; return "\xC3"; }
+"""
+DEFINES = 'command_define("INCR", incr); command_define("del", del); command_define("HALF", half);'
+
+
+def with_commands(source: str) -> str:
+    start = "    node_start(argc, argv, roles);"
+    return source.replace("/* ---- the rule ---- */", COMMANDS).replace(start, DEFINES + start)
+
+
+def test_own_commands_and_fields_appear_in_the_help_the_store_and_both_logs():
+    def edit(source: str) -> str:
+        stamps = (
+            'command_set_number(command, "clock", 7); node_report_hold(command, 0); multicast_send(command);'
+        )
+        return with_commands(source).replace("multicast_send(command);", stamps)
+
+    with Group("parte1") as group:
+        built = compile_short("parte1", group.folder, edit)
+        ana, bia = group.add("ana", [built]), group.add("bia", [built])
+        unedited = group.short("caio")
+        for line in "incr n", "INCR n 5", "HALF n", "SET m 1", "DEL m":
+            ana.type(line)
+        bia.wait_for_commands(5)
+        assert (bia.get("n"), bia.get("m")) == ("6", None)
+        assert [line.get("stored", "omitted") for line in bia.events("deliver")] == [
+            "1",
+            "6",
+            "6",
+            "omitted",
+            None,
+        ]
+        assert "DEL key [argument]" in bia.screen() and "not UTF-8" in bia.screen()
+        assert 'local=2 stored="6" stamp={"clock":7}\n' in bia.screen()
+        assert " hold " in ana.screen() and "waits for" not in ana.screen()
+        unedited.wait_for_text("has no command_define", 4)
+
+        ana.wait_for_commands(5)
+        for node in ana, bia:
+            node.stop()
+        for logs in (ana.log, bia.log), (ana.screen_path, bia.screen_path):
+            status, out, _ = lab("compare", *map(str, logs))
+            assert status == 0 and "✓ convergence" in out, out
+
+
+def test_command_define_refuses_a_name_that_cannot_be_typed_or_is_taken():
+    with scratch_folder() as folder:
+        defines = 'command_define("INCR", incr); command_define(getenv("NAME"), del); return 0;'
+        built = compile_short(
+            "parte1", Path(folder), lambda source: with_commands(source).replace(DEFINES, defines)
+        )
+        for name, status in ("MY_DEL2", 0), ("get", 1), ("incr", 1), ("MY DEL", 1), ("", 1), ("A" * 16, 1):
+            done = subprocess.run([built], env={"NAME": name}, capture_output=True, text=True, timeout=LIMIT)
+            assert done.returncode == status and ("command_define" in done.stderr) == bool(status), (
+                name,
+                done,
+            )
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

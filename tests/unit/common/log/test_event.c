@@ -113,6 +113,24 @@ static void a_delivery_logs_the_local_order_after_the_command(void **state)
     unit_log_close(&unit);
 }
 
+static void a_set_logs_what_it_has_stored_only_if_that_is_another_value(void **state)
+{
+    (void)state;
+    struct unit_log unit;
+    struct message set = command(COMMAND_SET, MESSAGE_NO_SEQ);
+    static const char *const wanted[] = {
+        LINE("info", "deliver", SET_FIELDS ",\"ordem_local\":1"),
+        LINE("info", "deliver", SET_FIELDS ",\"ordem_local\":2,\"stored\":null"),
+        NULL,
+    };
+
+    open_json(&unit, LOG_INFO);
+    event_deliver(&unit.log, &set, 1, set.value);
+    event_deliver(&unit.log, &set, 2, TEXT("null"));
+    assert_lines(&unit, wanted);
+    unit_log_close(&unit);
+}
+
 static void a_snapshot_above_a_mebibyte_is_logged_as_its_size(void **state)
 {
     (void)state;
@@ -244,6 +262,7 @@ static void every_reason_has_a_limit_and_a_name(void **state)
 UNIT_MAIN(cmocka_unit_test(every_start_on_one_machine_logs_the_same_machine),
           cmocka_unit_test(a_send_logs_only_the_fields_of_its_command_type),
           cmocka_unit_test(a_delivery_logs_the_local_order_after_the_command),
+          cmocka_unit_test(a_set_logs_what_it_has_stored_only_if_that_is_another_value),
           cmocka_unit_test(a_snapshot_above_a_mebibyte_is_logged_as_its_size),
           cmocka_unit_test(a_receive_is_logged_only_at_level_debug),
           cmocka_unit_test(a_fault_logs_its_kind_and_its_delay),
