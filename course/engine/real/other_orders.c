@@ -7,30 +7,20 @@
 
 #define WORK_MAX 3000000 /* observations that the checker reads in one search */
 
-/* An observation, and its place in the order that the lab saw. */
-struct placed {
-    struct observation item;
-    size_t seen_at;
-    bool is_opening; /* the level, or a first start */
-};
+#define ALL_GUARANTEES (~0U)
 
-struct order_search {
-    const struct real_run *run;
-    size_t count;
-    struct placed *order, *candidate;
-    bool *is_pulled;
-    struct observations question;
-    size_t work;
-};
+/* ---- judging the beginning of a run ---- */
 
-static unsigned judge(const struct real_run *run, const struct observations *observations, size_t count)
+static unsigned broken_in_prefix(const struct real_run *run, const struct observations *observations,
+                                 size_t length)
 {
     struct ruling ruling;
 
-    real_view_judge_prefix(run, observations, count, &ruling);
+    real_view_judge_prefix(run, observations, length, &ruling);
     return ruling.broken;
 }
 
+/* A binary search: a broken safety guarantee stays broken in each longer prefix. */
 size_t other_orders_first_failure(const struct real_run *run, const struct observations *observations,
                                   unsigned guarantees)
 {
@@ -39,70 +29,118 @@ size_t other_orders_first_failure(const struct real_run *run, const struct obser
 
     while (failing - passing > 1) {
         size_t middle = passing + (failing - passing) / 2;
-        *((judge(run, observations, middle) & guarantees) != 0 ? &failing : &passing) = middle;
+        if ((broken_in_prefix(run, observations, middle) & guarantees) != 0) {
+            failing = middle;
+        } else {
+            passing = middle;
+        }
     }
     return failing;
 }
 
-static bool is_request(const struct observation *item)
+/* ---- what the lab knows of the true order ---- */
+
+struct event {
+    struct observation observation;
+    size_t seen_at;  /* its place in the order that the lab saw */
+    bool is_opening; /* the level, or a first start */
+};
+
+static bool is_request(const struct event *event)
 {
-    return item->kind == OBSERVED_REQUEST || item->kind == OBSERVED_FINALLY;
+    return event->observation.kind == OBSERVED_REQUEST || event->observation.kind == OBSERVED_FINALLY;
 }
 
-static bool certainly_precedes(const struct placed *a, const struct placed *b)
+static bool certainly_precedes(const struct event *first, const struct event *second)
 {
-    bool is_b_output = b->item.kind == OBSERVED_OUTPUT;
+    bool is_at_same_node = first->observation.node == second->observation.node;
 
-    if (a->seen_at > b->seen_at) {
+    if (first->seen_at > second->seen_at) {
         return false;
     }
-    if (is_b_output && !a->is_opening && (is_request(&a->item) || a->item.node != b->item.node)) {
-        return false;
+    if (second->observation.kind == OBSERVED_OUTPUT) {
+        return first->is_opening || (is_at_same_node && !is_request(first));
     }
-    return !is_request(&a->item) || !is_request(&b->item) || a->item.node == b->item.node;
+    if (is_request(first) && is_request(second)) {
+        return is_at_same_node;
+    }
+    return true;
 }
 
-static const struct observations *question_of(struct order_search *search, const struct placed *order)
+/* ---- moving an event ---- */
+
+/* Consecutive events of an order, which move towards its beginning together. */
+struct block {
+    size_t start, end;
+};
+
+static bool must_stay_before(const struct event *order, const struct event *event, struct block block)
+{
+    for (size_t i = block.start; i < block.end; i++) {
+        if (certainly_precedes(event, &order[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Lets the block overtake the event before it. Returns the new place of the block. */
+static struct block overtake(struct event *order, struct block block)
+{
+    struct event overtaken = order[block.start - 1];
+
+    memmove(&order[block.start - 1], &order[block.start], (block.end - block.start) * sizeof *order);
+    order[block.end - 1] = overtaken;
+    return (struct block){block.start - 1, block.end - 1};
+}
+
+/* ---- the search ---- */
+
+struct order_search {
+    const struct real_run *run;
+    size_t count;
+    struct event *order;          /* with the repairs so far */
+    struct event *candidate;      /* that order, with one more move */
+    struct observations question; /* room for an order, as the checker takes it */
+    size_t work;
+};
+
+static const struct observations *question_of(struct order_search *search, const struct event *order)
 {
     for (size_t i = 0; i < search->count; i++) {
-        search->question.items[i] = order[i].item;
+        search->question.items[i] = order[i].observation;
     }
     return &search->question;
 }
 
-/* Makes the candidate in which the events with `is_pulled` come first among those from `to` to `from`. */
-static void pull(struct order_search *search, size_t from, size_t to)
+static bool prefix_passes(struct order_search *search, const struct event *order, size_t length)
 {
-    size_t next = to;
-
-    memcpy(search->candidate, search->order, search->count * sizeof *search->order);
-    for (int turn = 0; turn < 2; turn++) {
-        for (size_t i = to; i <= from; i++) {
-            if (search->is_pulled[i] == (turn == 0)) {
-                search->candidate[next++] = search->order[i];
-            }
-        }
-    }
+    return broken_in_prefix(search->run, question_of(search, order), length) == 0;
 }
 
-/* Moves the event at `from` forward, one place after the other. Returns true if an order passes through all
- * of the first `failing` events; that order is then the candidate. */
-static bool try_pulling(struct order_search *search, size_t from, size_t failing)
+/* Moves the event at `place` towards the beginning. An event that certainly precedes it joins its block, and
+ * the block overtakes any other. The first `failing` events of the order break a guarantee. Returns true as
+ * soon as the candidate passes up to the last of them. */
+static bool try_moving(struct order_search *search, size_t place, size_t failing)
 {
-    size_t pulled_from_later = 0; /* these push the first `failing` events back */
+    struct event *candidate = search->candidate;
+    struct block block = {place, place + 1};
+    /* The failing events, and those that the block brings from behind them. */
+    size_t prefix = place < failing ? failing : failing + 1;
 
-    for (size_t to = from + 1; to-- > 0 && search->work < WORK_MAX;) {
-        search->is_pulled[to] = to == from;
-        for (size_t i = to + 1; i <= from && !search->is_pulled[to]; i++) {
-            search->is_pulled[to] =
-                search->is_pulled[i] && certainly_precedes(&search->order[to], &search->order[i]);
+    memcpy(candidate, search->order, search->count * sizeof *candidate);
+    while (block.start > 0 && search->work < WORK_MAX) {
+        bool meets_prefix = block.start <= failing;
+
+        if (must_stay_before(candidate, &candidate[block.start - 1], block)) {
+            block.start--;
+            prefix += !meets_prefix;
+            continue;
         }
-        pulled_from_later += search->is_pulled[to] && to >= failing;
-        if (!search->is_pulled[to] && to < failing) {
-            pull(search, from, to);
-            search->work += failing + pulled_from_later;
-            if (judge(search->run, question_of(search, search->candidate), failing + pulled_from_later) ==
-                0) {
+        block = overtake(candidate, block);
+        if (meets_prefix) {
+            search->work += prefix;
+            if (prefix_passes(search, candidate, prefix)) {
                 return true;
             }
         }
@@ -110,15 +148,17 @@ static bool try_pulling(struct order_search *search, size_t from, size_t failing
     return false;
 }
 
+/* Tries the events on both sides of the first failure, the nearest ones first. */
 static bool repair_first_failure(struct order_search *search)
 {
-    size_t failing = other_orders_first_failure(search->run, question_of(search, search->order), ~0U);
+    size_t failing =
+        other_orders_first_failure(search->run, question_of(search, search->order), ALL_GUARANTEES);
 
-    for (size_t distance = 0; distance < search->count; distance++) { /* near events first */
+    for (size_t distance = 0; distance < search->count; distance++) {
         bool has_earlier = distance < failing;
         bool has_later = failing + distance < search->count;
-        if ((has_earlier && try_pulling(search, failing - 1 - distance, failing)) ||
-            (has_later && try_pulling(search, failing + distance, failing))) {
+        if ((has_earlier && try_moving(search, failing - 1 - distance, failing)) ||
+            (has_later && try_moving(search, failing + distance, failing))) {
             memcpy(search->order, search->candidate, search->count * sizeof *search->order);
             return true;
         }
@@ -130,24 +170,23 @@ bool other_orders_may_excuse(const struct real_run *run, const struct observatio
 {
     size_t count = observations->count;
     struct order_search search = {
-        run,
-        count,
+        .run = run,
+        .count = count,
         .order = memory_new(count * sizeof *search.order),
         .candidate = memory_new(count * sizeof *search.candidate),
-        .is_pulled = memory_new(count * sizeof *search.is_pulled),
         .question = {.items = memory_new(count * sizeof *search.question.items), .count = count},
     };
     bool passes = false;
 
     for (size_t i = 0; i < count; i++) {
-        search.order[i] = (struct placed){observations->items[i], i, i <= (size_t)run->conditions.size};
+        bool is_opening = i <= (size_t)run->conditions.size;
+        search.order[i] = (struct event){observations->items[i], .seen_at = i, .is_opening = is_opening};
     }
     while (!passes && repair_first_failure(&search)) {
-        passes = judge(run, question_of(&search, search.order), count) == 0;
+        passes = prefix_passes(&search, search.order, count);
     }
     free(search.order);
     free(search.candidate);
-    free(search.is_pulled);
     free(search.question.items);
     return passes || search.work >= WORK_MAX;
 }
