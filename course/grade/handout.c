@@ -6,6 +6,7 @@
 #include "course/grade/base/files.h"
 #include "course/grade/calibration.h"
 #include "course/grade/handout/handout_comments.h"
+#include "course/grade/handout/handout_html.h"
 #include "course/grade/handout/handout_ready.h"
 #include "course/grade/handout/handout_sources.h"
 #include "course/grade/handout/handout_templates.h"

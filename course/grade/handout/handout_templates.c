@@ -1,7 +1,6 @@
 #include "course/grade/handout/handout_templates.h"
 
 #include "course/grade/base/files.h"
-#include "course/grade/handout/markdown.h"
 #include "course/grade/task/skeletons.h"
 #include "course/page/page.h"
 #include "lab/base/encoding.h"
@@ -339,30 +338,4 @@ void handout_add_pages(struct bundle *out, const struct grading *grading, const 
     add_page(out, grading, portuguese != NULL ? portuguese : fallback, PATH_OF("%s.pt-BR.md", name));
     free(english);
     free(portuguese);
-}
-
-/* ---- the pages for a browser ---- */
-
-#define PAGE_STYLE                                                                                           \
-    ":root{color-scheme:light dark}"                                                                         \
-    "body{font:16px/1.5 system-ui,sans-serif;max-width:52em;margin:2em auto;padding:0 1em}"                  \
-    "pre{overflow-x:auto;padding:1em;border:1px solid #8888}img{max-width:100%}"                             \
-    "pre,code{font:.9em/1.25 ui-monospace,Menlo,Consolas,'DejaVu Sans Mono',monospace}"                      \
-    "table{display:block;margin:1em 0;overflow-x:auto;border-collapse:collapse}"                             \
-    "td,th{padding:.3em 1em .3em 0;border-bottom:1px solid #8884;text-align:left;vertical-align:top}"
-
-void handout_add_html_pages(struct bundle *out, const struct grading *grading)
-{
-    for (size_t i = 0, count = out->count; i < count; i++) {
-        const char *path = out->files[i].path;
-        struct buffer page = {0};
-        if (!path_matches(path, HANDOUT_PAGES "*.md")) {
-            continue;
-        }
-        html_add_head(&page, grading->task.name, PAGE_STYLE);
-        buffer_add_format(&page, "<body lang=\"%s\">\n", path_matches(path, "*.pt-BR.md") ? "pt-BR" : "en");
-        markdown_add_html(&page, out->files[i].bytes);
-        bundle_add(out, PATH_OF("%.*s.html", (int)(strlen(path) - strlen(".md")), path), buffer_text(&page));
-        buffer_free(&page);
-    }
 }

@@ -24,7 +24,4 @@ void handout_add_templates(struct bundle *out, const struct grading *grading, co
 void handout_add_pages(struct bundle *out, const struct grading *grading, const char *source,
                        const char *name);
 
-/* Adds NAME.html for each page NAME.md in HANDOUT_PAGES. */
-void handout_add_html_pages(struct bundle *out, const struct grading *grading);
-
 #endif

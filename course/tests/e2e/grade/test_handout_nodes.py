@@ -9,6 +9,7 @@ import re
 import shutil
 import sys
 import tempfile
+import zipfile
 
 from files import read, write
 from node_solutions import EXERCISES
@@ -290,6 +291,24 @@ def long_the_grader_of_an_exercise_builds_from_its_own_sources():
         unpack(f"{folder}/handout/gradescope.zip", f"{folder}/autograder/source")
         shell(folder, "make -C autograder/source/.ordem -f autograde.mk build/grader", **OWN_BUILD)
         assert gradescope(folder, "mutex.py", PYTHON)["score"] == 100
+
+
+def test_a_teachers_page_becomes_html_with_nested_lists_anchors_and_links():
+    page = (
+        "# Crashes, and `time` & more\n\n- one\n  - inner\n\n"
+        "<!-- a note -->A List<String>, `<!-- code -->`, and [the guide](../../course/docs/node.md#events).\n"
+    )
+    with tempfile.TemporaryDirectory() as folder:
+        exercise = shutil.copytree(f"{ROOT}/exercises/lamport-clock", f"{folder}/stamps")
+        write(exercise, "README.md", page)
+        options = "--solution", "none", "--language", "python", "--out", f"{folder}/out"
+        status, out, errors = lab("handout", exercise, *options)
+        assert status == 0, out + errors
+        html = zipfile.ZipFile(f"{folder}/out/stamps.zip").read("stamps/docs/TASK.html").decode()
+
+    assert '<h1 id="crashes-and-time--more">' in html and re.search(r"<li>one\s*<ul>\s*<li>inner", html), html
+    assert "<p>A List&lt;String&gt;, <code>&lt;!-- code --&gt;</code>" in html, html
+    assert 'href="NODE.html#events"' in html, html
 
 
 # No sanitizer: most of the time goes into students' programs and simulations, which are built without one.
