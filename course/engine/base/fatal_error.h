@@ -18,6 +18,7 @@ struct fatal_error {
     enum blame blame;
     struct error error;
     struct buffer details; /* printable lines, such as the compiler's; may be empty */
+    bool is_syntax_error;  /* Python or Node.js has found one, when it loaded the program */
 };
 
 /* Takes the blame, and returns the error for the caller to fill. After an earlier fatal error it returns

@@ -224,35 +224,36 @@ void checker_explain(struct checker *checker, const struct observations *observa
     }
 }
 
-static unsigned rule_once(struct checker *checker, const struct observations *observations, uint64_t hash,
-                          void (*rule)(struct checker *, const struct observations *, struct ruling *))
+static struct brief_ruling
+rule_once(struct checker *checker, const struct observations *observations, uint64_t hash,
+          void (*rule)(struct checker *, const struct observations *, struct ruling *))
 {
-    unsigned *broken = table_get(&checker->broken_sets, hash);
+    struct brief_ruling *known = table_get(&checker->rulings, hash);
 
-    if (broken == NULL) {
+    if (known == NULL) {
         struct ruling ruling = {0};
         rule(checker, observations, &ruling);
-        broken = memory_new(sizeof *broken);
-        *broken = ruling.broken;
-        table_put(&checker->broken_sets, hash, broken);
+        known = memory_new(sizeof *known);
+        *known = (struct brief_ruling){ruling.broken, ruling.undecided};
+        table_put(&checker->rulings, hash, known);
     }
-    return *broken;
+    return *known;
 }
 
-unsigned checker_judge(struct checker *checker, const struct observations *observations)
+struct brief_ruling checker_judge(struct checker *checker, const struct observations *observations)
 {
-    unsigned broken = rule_once(checker, observations, observations->hash, rule_on_clients);
+    struct brief_ruling ruling = rule_once(checker, observations, observations->hash, rule_on_clients);
 
     if (observations->traffic.is_watched) {
-        broken |=
-            rule_once(checker, observations, observations_hash_with_traffic(observations), rule_on_traffic);
+        uint64_t hash = observations_hash_with_traffic(observations);
+        ruling.broken |= rule_once(checker, observations, hash, rule_on_traffic).broken;
     }
-    return checker->fatal_error->blame == BLAME_NONE ? broken : 0;
+    return checker->fatal_error->blame == BLAME_NONE ? ruling : (struct brief_ruling){0};
 }
 
 void checker_close(struct checker *checker)
 {
     dialogue_stop(&checker->program);
     dialogue_stop(&checker->algorithm_program);
-    table_free(&checker->broken_sets);
+    table_free(&checker->rulings);
 }

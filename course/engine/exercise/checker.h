@@ -21,6 +21,11 @@ struct ruling {
     unsigned undecided; /* these are not known to be broken, and not known to hold */
 };
 
+/* The two sets of a ruling, without its reasons. */
+struct brief_ruling {
+    unsigned broken, undecided;
+};
+
 /* Set the first two fields, and the others to zero. */
 struct checker {
     const struct exercise *exercise;
@@ -28,11 +33,11 @@ struct checker {
 
     /* The other fields are private. */
     struct dialogue program, algorithm_program;
-    struct table broken_sets;
+    struct table rulings;
 };
 
-/* The set of broken guarantees; empty after a fatal error. Equal observations are judged once. */
-unsigned checker_judge(struct checker *checker, const struct observations *observations);
+/* Both sets are empty after a fatal error. Equal observations are judged once. */
+struct brief_ruling checker_judge(struct checker *checker, const struct observations *observations);
 
 /* Also gives the reasons. Those of orders.h are in the user's language only. */
 void checker_explain(struct checker *checker, const struct observations *observations, struct ruling *ruling);

@@ -74,6 +74,16 @@ int evaluation_first_guarantee(const struct evaluation *evaluation, int level)
 
 /* ---- before the search ---- */
 
+/* The libraries report an exception with its name. In JavaScript, JSON.parse throws a SyntaxError, too. */
+static bool is_syntax_error(const struct node_action *report)
+{
+    struct text message = symbol_text(report->name);
+    struct text name = text_take(&message, ':');
+
+    return text_is_one_of(name, "SyntaxError IndentationError TabError") &&
+           !text_contains(message, text_of("JSON"));
+}
+
 /* A node that cannot even start has no run to show. This also covers syntax errors. */
 static void check_start(struct harness *harness)
 {
@@ -86,6 +96,7 @@ static void check_start(struct harness *harness)
         error_set(fatal_error_blame(&harness->fatal_error, BLAME_STUDENT), ERROR_PROCESS,
                   "%.100s does not start", harness->host.solution->main);
         fatal_error_quote(&harness->fatal_error, text_of(ruling.why[NO_ERROR].english));
+        harness->fatal_error.is_syntax_error = is_syntax_error(world.fault.action);
     }
     world_free(&world);
 }
@@ -111,7 +122,7 @@ static bool demands_initiative(struct harness *harness, int level)
     const struct symbol *end = symbol_of_string("{\"troubled\":false}");
     observations_add(&silence, (struct observation){OBSERVED_END, -1, NULL, end, world_true_time(&world)});
     traffic_begin(&silence.traffic, settings, world.trace.clock_leads_ms, NODES_MAX);
-    unsigned broken = checker_judge(&harness->checker, &silence);
+    unsigned broken = checker_judge(&harness->checker, &silence).broken;
     free(silence.items);
     world_free(&world);
     return broken != 0;

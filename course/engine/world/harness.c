@@ -65,7 +65,7 @@ static void charge_question(struct harness *harness, uint64_t hash, size_t event
     }
 }
 
-unsigned harness_judge(struct harness *harness, const struct observations *observations)
+struct brief_ruling harness_judge(struct harness *harness, const struct observations *observations)
 {
     charge_question(harness, observations->hash, observations->count);
     if (observations->traffic.is_watched) {

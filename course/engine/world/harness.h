@@ -38,7 +38,7 @@ void harness_close(struct harness *harness);
 /* As host_react and checker_judge, but they count the work. */
 const struct reaction *harness_react(struct harness *harness, int node, struct node_memory *memory,
                                      struct node_event event);
-unsigned harness_judge(struct harness *harness, const struct observations *observations);
+struct brief_ruling harness_judge(struct harness *harness, const struct observations *observations);
 
 /* From now on, the harness counts work as a new one would. */
 void harness_forget(struct harness *harness);

@@ -60,11 +60,26 @@ static unsigned keep_relevant(const struct world *world, unsigned broken)
     return broken;
 }
 
+/* Such a run has neither passed nor failed, so the program gets no verdict. */
+static void refuse_undecided(struct world *world)
+{
+    error_set(
+        fatal_error_blame(&world->harness->fatal_error, BLAME_EXERCISE), ERROR_TOO_LONG,
+        "no verdict: a run at the level %.40s has so many open requests that the search for their order "
+        "gave up",
+        world->level->key);
+}
+
 unsigned world_judge(struct world *world)
 {
     struct observations observations = observations_of(world);
-    unsigned broken = keep_relevant(world, harness_judge(world->harness, &observations));
+    struct brief_ruling ruling = harness_judge(world->harness, &observations);
+    unsigned broken = keep_relevant(world, ruling.broken);
 
+    bool has_failed = (broken & world->level->demanded) != 0;
+    if (!has_failed && (ruling.undecided & world->level->demanded) != 0) {
+        refuse_undecided(world);
+    }
     world->broken_reported = broken & world->level->reported;
     return broken & world->level->demanded;
 }
@@ -97,7 +112,7 @@ bool world_owes_skipped_progress(struct world *world)
         return false;
     }
     struct observations observations = observations_of(world);
-    return (harness_judge(world->harness, &observations) & progress) != 0;
+    return (harness_judge(world->harness, &observations).broken & progress) != 0;
 }
 
 /* ---- faults ---- */

@@ -14,7 +14,8 @@ import sys
 import tempfile
 import textwrap
 
-from ordem import BUILD, LIMIT, ROOT, Skip, program
+from files import write
+from ordem import BUILD, LIMIT, ROOT, Skip, lab, program
 from tap import main
 
 PORTUGUESE = {"LANG": "pt_BR.UTF-8", "LC_ALL": "pt_BR.UTF-8", "LANGUAGE": "pt_BR"}
@@ -545,6 +546,41 @@ def long_an_installed_lab_finds_the_exercises_beside_it():
         desk.write("idle.py", "from ordem import Node\nclass Idle(Node): pass\n")
         status, out, err = desk.run("usr/bin/lab", "try", "mutual-exclusion", "idle.py")
     assert status == 1 and "waits forever" in out, (out, err)
+
+
+MANY_OPEN_REQUESTS = """title      A register
+guarantee  linearizable safety judge linearizable: no read returns an old value
+output     answer value
+nodes      2
+steps      12
+
+level many: many requests are open at once
+network    fifo
+client     exactly 6 at node1: read key=x
+"""
+
+ANSWERS_ALL_AT_ONCE = """from ordem import Node
+
+
+class Register(Node):
+    def on_start(self):
+        self.open = 0
+
+    def on_request(self, body):
+        self.open += 1
+        for _ in range(self.open if self.open == 6 else 0):
+            self.output({"type": "answer", "value": VALUE})
+"""
+
+
+def test_a_run_whose_order_the_judge_cannot_find_gives_no_verdict():
+    """Six answers without ids fit their requests in more ways than the judge tries."""
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "register/exercise.txt", MANY_OPEN_REQUESTS)
+        for value, wanted_status, words in ("None", 0, "passes"), ("'never written'", 2, "gave up"):
+            node = write(folder, "node.py", ANSWERS_ALL_AT_ONCE.replace("VALUE", value))
+            status, out, errors = lab("try", "./register", node, cwd=folder)
+            assert status == wanted_status and words in " ".join((out + errors).split()), (out, errors)
 
 
 if __name__ == "__main__":
