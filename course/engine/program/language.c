@@ -49,6 +49,11 @@ const char *language_folder(enum language language)
     return languages[language].folder;
 }
 
+const char *const *language_programs(enum language language)
+{
+    return languages[language].programs;
+}
+
 static void refuse_missing(enum language language, const char *program, struct fatal_error *fatal_error)
 {
     struct error *error = fatal_error_blame(fatal_error, BLAME_MACHINE);

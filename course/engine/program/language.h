@@ -17,6 +17,9 @@ char *language_lower_ending(char *path);
 const char *language_title(enum language language);
 const char *language_folder(enum language language);
 
+/* The programs that the language needs, such as javac and java. The list ends with NULL. */
+const char *const *language_programs(enum language language);
+
 /* Returns false, after a fatal error with advice, if this machine lacks a program that the language needs. */
 bool language_is_installed(enum language language, struct fatal_error *fatal_error);
 

@@ -5,6 +5,8 @@
 
 #define NUMBER_LENGTH_MIN 5 /* a shorter number in a file's name need not be an enrolment number */
 
+#define DOCUMENTS "*.pdf *.doc *.docx *.odt *.rtf *.txt *.md *.html *.ipynb *.png *.jpg *.jpeg"
+
 /* Writes the digits of a number, or "" for any other text. A spreadsheet saves 02021002 as 2021002,
  * 2021002.0 or 2.021.002, so these have the same digits. */
 static void find_digits(const char *number, char digits[SPELLING_MAX])
@@ -61,13 +63,19 @@ static void split_vpl_name(struct submission_names *names)
 
 struct submission_names submission_names_of(const struct submission *submission)
 {
-    struct submission_names names = {.submission = submission, .name = spelling_of(submission->name)};
+    bool is_document = submission->layout == LAYOUT_PLAIN && path_matches(submission->name, DOCUMENTS);
+    char name[NAME_MAX + 1];
 
+    text_copy(name, sizeof name, text_of(submission->name));
+    if (is_document) {
+        *strrchr(name, '.') = '\0';
+    }
+    struct submission_names names = {submission, spelling_of(name), .is_document = is_document};
     names.is_clone = path_exists(PATH_OF("%s/%s/.git", submission->folder, submission->entry));
     if (submission->layout == LAYOUT_VPL) {
         split_vpl_name(&names);
     }
-    find_digits(submission->layout == LAYOUT_VPL ? names.login.words : submission->name, names.digits);
+    find_digits(submission->layout == LAYOUT_VPL ? names.login.words : name, names.digits);
     return names;
 }
 
@@ -153,7 +161,7 @@ static bool has_decorated_name(const struct student_names *listed, const struct 
            is_repository_of(listed->student->name, found) || is_repository_of(listed->student->login, found);
 }
 
-enum sign sign_between(const struct student_names *listed, const struct submission_names *found)
+static enum sign find_sign(const struct student_names *listed, const struct submission_names *found)
 {
     const struct student *student = listed->student;
     const struct submission *submission = found->submission;
@@ -187,4 +195,11 @@ enum sign sign_between(const struct student_names *listed, const struct submissi
                      spelling_resembles(&found->name, &listed->login) ||
                      spelling_resembles(&found->name, &listed->group);
     return resembles ? SIGN_RESEMBLANCE : SIGN_NONE;
+}
+
+enum sign sign_between(const struct student_names *listed, const struct submission_names *found)
+{
+    enum sign sign = find_sign(listed, found);
+
+    return found->is_document && sign < SIGN_DOCUMENT ? SIGN_DOCUMENT : sign;
 }

@@ -14,6 +14,7 @@ enum sign {
     SIGN_NAME,          /* the name, the enrolment number or the login */
     SIGN_NAME_SPELT,    /* the same, in another spelling */
     SIGN_DECORATED,     /* the same, with additions such as "_final" */
+    SIGN_DOCUMENT,      /* any of these, on a file such as ana.pdf; the student's code comes first */
     SIGN_RESEMBLANCE,   /* too weak for a grade, but too strong for a 0 */
     SIGN_NONE
 };
@@ -33,6 +34,7 @@ struct submission_names {
     struct spelling login;     /* VPL's folders have one */
     char digits[SPELLING_MAX]; /* the value of the name or of that login, if it is a number; or "" */
     bool is_clone;
+    bool is_document; /* `name` lacks its ending, such as .pdf */
 };
 
 struct student_names student_names_of(const struct student *student, const char *earlier_entry);

@@ -123,7 +123,7 @@ void submissions_add(struct submissions *list, const char *path)
     } else {
         find_newest_attempt(submission, path);
     }
-    submission->has_file_times = submission->layout == LAYOUT_PLAIN;
+    submission->may_have_commits = submission->layout == LAYOUT_PLAIN;
     char *converted = utf8_from(name);
     text_copy(submission->name, sizeof submission->name, text_cut(text_of(converted), NAME_MAX));
     text_make_printable(submission->name);
@@ -277,7 +277,7 @@ static int add_archive(struct submissions *list, const char *path, const struct 
     }
     add_wrapped_class(list, folder, true, hints);
     for (size_t i = 0; i < list->count; i++) {
-        list->items[i].has_file_times = false;
+        list->items[i].may_have_commits = false;
     }
     int code = 0;
     if (list->is_class || has_unread_file) {

@@ -18,7 +18,7 @@ struct submission {
     unsigned long moodle_id; /* of a student or of a group; 0 for none */
     char attempt[32];        /* VPL: the entry's folder with the newest attempt */
     time_t submitted;        /* VPL: the time of that attempt */
-    bool has_file_times;     /* false if the files were downloaded or unpacked */
+    bool may_have_commits;   /* false if the files were downloaded or unpacked */
 };
 
 struct submissions {

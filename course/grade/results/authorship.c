@@ -39,11 +39,10 @@ static const char *sources_of(char path[PATH_MAX], const struct grading *grading
     return path_format(path, "%s/sources/%s/%s", grading->out, language_folder(language), name);
 }
 
-/* The copy of a rule also has the lab's helper, which is the same for all students, and the compiled program.
- */
+/* The copy of a rule also has the lab's helper, which is the same for all students. */
 static bool is_helper(const struct grading *grading, const char *path)
 {
-    return grading->interface == INTERFACE_RULE && path_matches(basename(path), "ordem.py Ordem.java rule");
+    return grading->interface == INTERFACE_RULE && path_matches(basename(path), "ordem.py Ordem.java");
 }
 
 /* MOSS and Dolos take lists of files, which are easier to write without subfolders. */

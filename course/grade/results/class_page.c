@@ -127,11 +127,11 @@ static void add_distribution(struct buffer *out, const cJSON *gradebook, double 
 
 static void add_meter(struct buffer *out, const cJSON *gradebook, const char *column)
 {
-    size_t tried = count_lines(gradebook, csv_column(gradebook, "state"), "tried");
+    size_t students = (size_t)cJSON_GetArraySize(gradebook) - 1;
     size_t holding = count_lines(gradebook, csv_column(gradebook, column), "holds");
 
-    buffer_add_format(out, "<meter value=\"%zu\" max=\"%zu\"></meter> %zu&nbsp;/&nbsp;%zu", holding, tried,
-                      holding, tried);
+    buffer_add_format(out, "<meter value=\"%zu\" max=\"%zu\"></meter> %zu&nbsp;/&nbsp;%zu", holding, students,
+                      holding, students);
 }
 
 static void add_levels(struct buffer *out, const struct grading *grading, const cJSON *gradebook)

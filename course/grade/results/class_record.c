@@ -66,7 +66,6 @@ void class_record_load(struct class_record *record, const struct grading *gradin
         class_record_free(record);
     }
     record->submissions = string_in(record->json, "submissions");
-    record->files_were_copied = cJSON_IsTrue(cJSON_GetObjectItem(record->json, "copied"));
     path_format(record->points, "%s/class-points.txt", grading->out);
 }
 
@@ -162,7 +161,6 @@ int class_record_save(const struct class_record *record, const struct grading *g
 
     cJSON_AddStringToObject(json, "submissions", grading->submissions);
     cJSON_AddStringToObject(json, "seed", STRING_OF("%" PRId64, options->seed));
-    cJSON_AddBoolToObject(json, "copied", record->files_were_copied);
     if (options->due != NULL) {
         cJSON_AddStringToObject(json, "due", options->due);
     }

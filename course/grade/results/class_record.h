@@ -9,7 +9,6 @@ struct class_record {
     cJSON *json;             /* NULL unless a whole class was graded for this task */
     char other_task[80];     /* to which the results in OUT belong; "" if it is this one, or none */
     const char *submissions; /* the folder or archive of the class; NULL for none */
-    bool files_were_copied;  /* their times are those of a copy, not those of the submissions */
     char points[PATH_MAX];   /* the file with the points of the class */
 
     /* The points and needs of the exercise's levels; "" for a rule. Default points of different ladders must

@@ -1,6 +1,7 @@
 #include "course/grade/results/copies.h"
 
 #include "common/base/words.h"
+#include "course/grade/results/gradebook.h"
 
 #include <stdio.h>
 
@@ -44,10 +45,11 @@ static void mark_copies_of(cJSON *gradebook, const cJSON *first)
             continue;
         }
         if (!is_announced) {
-            printf("\n  %s\n    %s\n", _("The same code, apart from names, comments and layout:"), name);
+            printf("\n  %s\n    %s\n", _("The same code, apart from names, comments and layout:"),
+                   gradebook_shown_name(gradebook, first));
             is_announced = true;
         }
-        printf("    %s\n", csv_cell(gradebook, other, "name"));
+        printf("    %s\n", gradebook_shown_name(gradebook, other));
         csv_set(gradebook, other, "same_as", name);
     }
 }
@@ -65,7 +67,7 @@ static void print_known_solutions(const cJSON *gradebook)
             printf("\n  %s\n", _("The code of a known solution, apart from names, comments and layout:"));
             is_announced = true;
         }
-        printf("    %s: %s\n", csv_cell(gradebook, line, "name"), solution);
+        printf("    %s: %s\n", gradebook_shown_name(gradebook, line), solution);
     }
 }
 

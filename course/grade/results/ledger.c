@@ -22,17 +22,13 @@
 /* The earlier table may have the teacher's corrections. Its folder stays usable as --out. */
 static int move_earlier_results(const struct grading *grading, struct error *error)
 {
-    static const char *const names[] = {"moodle.csv", "moodle-feedback.zip",
-                                        "index.html", "pages",
-                                        "grades.csv", "class-points.txt",
-                                        "class.json", "seed",
-                                        "defence",    "sources"};
+    static const char *const names[] = {LEDGER_RESULTS};
     int number = 1;
 
-    while (path_exists(PATH_OF("%s/earlier/%d", grading->out, number))) {
+    while (path_exists(PATH_OF("%s/" LEDGER_EARLIER "/%d", grading->out, number))) {
         number++;
     }
-    const char *folder = PATH_OF("%s/earlier/%d", grading->out, number);
+    const char *folder = PATH_OF("%s/" LEDGER_EARLIER "/%d", grading->out, number);
     if (directory_make(folder, "--out", error) != 0) {
         return ERROR_FILE;
     }

@@ -6,6 +6,12 @@
 #include "course/grade/results/class_record.h"
 #include "course/grade/task/points.h"
 
+/* The files and folders in OUT that hold the results, and the folder to which earlier ones move. */
+#define LEDGER_RESULTS                                                                                       \
+    "moodle.csv", "moodle-feedback.zip", "index.html", "pages", "grades.csv", "class-points.txt",            \
+        "class.json", "seed", "defence", "sources"
+#define LEDGER_EARLIER "earlier"
+
 /* Set the first five fields, and the others to zero. */
 struct ledger {
     const struct grading *grading;

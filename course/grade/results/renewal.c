@@ -53,7 +53,8 @@ static const char *find_loss(const struct renewal *renewal, const cJSON *line, c
         strcmp(fingerprint, STRING_OF("x%016" PRIx64, grade->result->fingerprint)) != 0) {
         return _("the class's folder has other code than the one that was graded");
     }
-    if (grade->is_late != was_late(renewal, line)) {
+    /* Up to 2.0.0, the date of a file could make a student late. Such a submission now has no time. */
+    if (grade->submitted != 0 && grade->is_late != was_late(renewal, line)) {
         return _("the submission had another date or deadline");
     }
     if (grade->points < points - ROUNDING) {

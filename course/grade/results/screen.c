@@ -31,6 +31,13 @@ void screen_print_note(const char *text)
     print_wrapped(text, 2);
 }
 
+const char *screen_name_of(const struct roster_row *row)
+{
+    bool has_name_of_file = row->submission != NULL && strcmp(row->name, row->submission->name) == 0;
+
+    return has_name_of_file ? roster_shown_name(row) : row->name;
+}
+
 /* ---- the roster ---- */
 
 static void print_roster_line(const char *mark, const char *student, const char *group,
@@ -189,7 +196,7 @@ static void print_marks(const struct grading *grading, const struct result *resu
 void screen_print_grade(const struct grading *grading, const struct grade *grade)
 {
     fputs("  ", stdout);
-    print_padded(grade->row->name, NAME_WIDTH);
+    print_padded(screen_name_of(grade->row), NAME_WIDTH);
     printf(" %6s ", state_is_graded(grade->state) ? STRING_OF("%.4g", grade->points) : "-");
     const char *remark = grade_remark(grading, grade);
     if (remark[0] != '\0' && grading->interface == INTERFACE_NODE) {
@@ -216,7 +223,7 @@ size_t screen_print_ungraded(const struct grade *grades, size_t count)
     printf(_("\n  Not graded: %zu. To grade one of them, add --only NAME.\n"), ungraded);
     for (const struct grade *grade = grades; grade < grades + count; grade++) {
         if (grade->state == GRADE_REFUSED) {
-            print_wrapped(STRING_OF("%s: %s.", grade->row->name, grade->reason), 4);
+            print_wrapped(STRING_OF("%s: %s.", screen_name_of(grade->row), grade->reason), 4);
         }
     }
     return ungraded;

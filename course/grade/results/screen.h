@@ -17,4 +17,7 @@ void screen_print_note(const char *text);
 /* Names each student who was not graded, with the reason. Returns their number. */
 size_t screen_print_ungraded(const struct grade *grades, size_t count);
 
+/* The student's name on the list. Namesakes keep the numbers of their rows. */
+const char *screen_name_of(const struct roster_row *row);
+
 #endif

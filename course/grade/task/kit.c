@@ -50,6 +50,23 @@ int kit_add(const struct grading *grading, const char *top, const char *patterns
     return 0;
 }
 
+static bool copy_folder(const char *from, const char *to, const char *option)
+{
+    return subprocess_run(&(struct subprocess){LIST_OF("cp", "-R", option, "--", PATH_OF("%s/.", from), to),
+                                               .errors = STREAM_DISCARDED}) == 0;
+}
+
+bool kit_lay_out_clone(const struct grading *grading, const struct result *result)
+{
+    directory_remove(BUILD_OF(result), NULL);
+    bool is_complete =
+        directory_make(BUILD_OF(result), "--out", NULL) == 0 &&
+        copy_folder(KIT_OF(grading), CLONE_OF(result), "--symbolic-link") &&
+        copy_folder(PATH_OF("%s/clone", result->work), CLONE_OF(result), "--remove-destination");
+    kit_share_folder(grading, result, BUILD_OF(result));
+    return is_complete;
+}
+
 void kit_share_folder(const struct grading *grading, const struct result *result, const char *folder)
 {
     if (grading->sandbox.as_other_user) {

@@ -12,6 +12,13 @@
 int kit_add(const struct grading *grading, const char *top, const char *patterns, const char *place,
             struct error *error);
 
+/* Where a submission is compiled, and its clone in there. */
+#define BUILD_OF(result) PATH_OF("%s/built", (result)->work)
+#define CLONE_OF(result) PATH_OF("%s/built/clone", (result)->work)
+
+/* Replaces the build folder by one whose clone has links to the kit, and the files of WORK/clone. */
+bool kit_lay_out_clone(const struct grading *grading, const struct result *result);
+
 /* Lets the user that runs the submission write to one of its folders. */
 void kit_share_folder(const struct grading *grading, const struct result *result, const char *folder);
 

@@ -49,19 +49,20 @@ struct result {
     const struct submission *submission;
     pid_t worker; /* the process that works on it; 0 for none */
 
-    /* Its scratch folder. `rule/` has the code; `details` the text of a compiler or of a crash; `found` the
-     * findings of the simulation; `defence` the questions for the student. */
+    /* Its scratch folder. `rule/` has the code; `clone/` the files for a compiler (code_copy.h); `details`
+     * the text of a compiler or of a crash; `found` the findings of the simulation; `defence` the questions
+     * for the student. */
     char work[96];
 
     char file[200];          /* the graded file inside the submission; "" for none */
     char main[NAME_MAX + 1]; /* its copy in `rule/` */
+    char home[PATH_MAX];     /* the folder of its copy in `clone/`, with the last slash */
     enum language language;
     bool is_probe;        /* only shows that the language works on this machine */
     bool is_reference;    /* the skeleton or the solution */
     uint64_t fingerprint; /* a hash of the code without comments and white space; 0 for none */
     uint64_t structure;   /* the same without names: see code_structure.h */
-    time_t submitted;     /* from a commit or a file; 0: unknown */
-    bool is_file_time;    /* `submitted` is only a file's modification time */
+    time_t submitted;     /* from a commit, or from VPL; 0: unknown */
 
     enum grade_state state;
     char reason[400]; /* for GRADE_REFUSED */

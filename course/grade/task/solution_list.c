@@ -10,6 +10,8 @@
 #include <dirent.h>
 #include <stdlib.h>
 
+#define PYTHON_FENCE "```python\n"
+
 /* A line such as "right at loss: a.py b.py". */
 struct right_line {
     struct text level; /* empty if it names none */
@@ -69,19 +71,55 @@ void solution_list_read_best(const struct exercise *exercise, struct bundle *out
     free(list);
 }
 
-static uint64_t structure_of(const struct exercise *exercise, struct text names)
+/* Frees the files. */
+static uint64_t structure_of_files(struct bundle *files)
 {
-    struct bundle files = {0};
+    struct codes codes = codes_read(files);
     uint64_t structure = 0;
 
-    read_files(exercise, names, &files);
-    struct codes codes = codes_read(&files);
     for (size_t i = 0; i < codes.count; i++) {
         structure += code_structure(&codes.items[i].source);
     }
     codes_free(&codes);
-    bundle_free(&files);
+    bundle_free(files);
     return structure;
+}
+
+static uint64_t structure_of(const struct exercise *exercise, struct text names)
+{
+    struct bundle files = {0};
+
+    read_files(exercise, names, &files);
+    return structure_of_files(&files);
+}
+
+/* The last program in Python on a page of the tutorial is its solution. */
+static bool is_solution_of_page(const char *path, uint64_t structure)
+{
+    char *page = utf8_from_file(path);
+    const char *program = NULL;
+    struct bundle files = {0};
+
+    for (const char *at = page; at != NULL && (at = strstr(at, PYTHON_FENCE)) != NULL; at = program) {
+        program = at + strlen(PYTHON_FENCE);
+    }
+    if (program != NULL) {
+        bundle_add(&files, "tutorial.py", (struct text){program, strcspn(program, "`")});
+    }
+    free(page);
+    return files.count > 0 && structure_of_files(&files) == structure;
+}
+
+static const char *find_in_tutorial(const struct exercise *exercise, uint64_t structure)
+{
+    static const char *const pages[] = {"course/docs/tutorial.md", "course/docs/tutorial.pt-BR.md"};
+
+    for (size_t i = 0; i < COUNT_OF(pages); i++) {
+        if (is_solution_of_page(PATH_OF("%s/%s", FOLDER_OF(exercise->home), pages[i]), structure)) {
+            return path_name(pages[i]);
+        }
+    }
+    return NULL;
 }
 
 static const char *find_in_list(const struct exercise *exercise, const char *path, uint64_t structure)
@@ -113,5 +151,5 @@ const char *solution_list_find(const struct exercise *exercise, uint64_t structu
         free(entries[i]);
     }
     free(entries);
-    return found;
+    return found != NULL ? found : find_in_tutorial(exercise, structure);
 }

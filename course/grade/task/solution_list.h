@@ -9,8 +9,8 @@
 /* Adds the files of a solution that earns all points, if the list has one. */
 void solution_list_read_best(const struct exercise *exercise, struct bundle *out);
 
-/* Returns the main file of the solution with this structure (code_structure.h), as any list names it; or
- * NULL. The result is a symbol's string. */
+/* Returns the main file of the solution with this structure (code_structure.h), as any list names it; or the
+ * page of the tutorial that has it; or NULL. The result is a symbol's string. */
 const char *solution_list_find(const struct exercise *exercise, uint64_t structure);
 
 #endif

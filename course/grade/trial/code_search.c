@@ -264,6 +264,7 @@ void code_collect(const struct grading *grading, struct result *result)
 {
     struct bundle files = {0};
     const struct code *rival;
+    struct error error;
 
     submission_read_files(result->submission, &files);
     struct codes codes = codes_read(&files);
@@ -274,17 +275,13 @@ void code_collect(const struct grading *grading, struct result *result)
     } else if (best.code == NULL || (rival != NULL && !best.clues[CLUE_LOOKS_RIGHT])) {
         list_files(grading, result, &files);
         result->state = GRADE_NO_RULE;
-    } else {
-        code_copy(grading, &codes, best.code, result);
-        if (grading->interface == INTERFACE_RULE && result->language == LANGUAGE_PYTHON) {
-            code_copy_libraries(&files, best.code, result);
-        }
-        if (grading->interface == INTERFACE_SHORT) {
-            code_copy_shared(&codes, best.code, result);
-        }
-        if (grading->due != 0) {
-            submission_time_find(grading, result, best.code->file->origin);
-        }
+    } else if (code_copy(grading, &files, &codes, best.code, result, &error) != 0) {
+        snprintf(result->reason, sizeof result->reason, _("the grader cannot copy the code: %.300s"),
+                 error.words);
+        text_make_printable(result->reason);
+        result->state = GRADE_REFUSED;
+    } else if (grading->due != 0) {
+        result->submitted = submission_time_find(grading, result->submission, best.code->file->origin);
     }
     codes_free(&codes);
     bundle_free(&files);

@@ -2,21 +2,18 @@
 
 #include "common/base/random.h"
 #include "common/base/words.h"
-#include "common/config.h"
 #include "common/json/document.h"
-#include "common/memory.h"
 #include "common/system/directory.h"
 #include "course/engine/command/answer.h"
 #include "course/engine/search/evaluation.h"
 #include "course/engine/story/story.h"
+#include "course/grade/base/confined_solution.h"
 #include "course/grade/base/files.h"
 #include "course/grade/task/kit.h"
 #include "course/grade/trial/code_copy.h"
 #include "course/grade/trial/defence.h"
 
-#include <assert.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 int trial_node_prepare(const struct grading *grading, struct error *error)
@@ -68,47 +65,27 @@ static void take_fatal_error(struct result *result, struct fatal_error *fatal_er
 
 /* ---- building ---- */
 
-/* The compiler may write to the build folder, but the node may not. Both prefixes have the same length. */
-static void forbid_writing(struct solution *solution, const struct arguments *for_compiler,
-                           const struct arguments *for_node)
-{
-    assert(for_compiler->count == for_node->count);
-    for (size_t i = 0; i < for_node->count; i++) {
-        free((char *)solution->command.items[i]);
-        solution->command.items[i] = memory_copy_text(for_node->items[i], strlen(for_node->items[i]));
-    }
-}
-
 static bool build(const struct grading *grading, struct result *result, struct solution *solution)
 {
     const char *kit = symbol_of_string(KIT_OF(grading))->string;
     const char *folder = symbol_of_string(PATH_OF("%s/build", result->work))->string;
     struct arguments files = {0};
-    struct arguments for_compiler = {0};
-    struct arguments for_node = {0};
     struct fatal_error fatal_error = {0};
 
     directory_remove(folder, NULL);
     directory_make(PATH_OF("%s/classes", folder), "--out", NULL);
     kit_share_folder(grading, result, folder);
     code_copy_list(result, PATH_OF("%s/rule", result->work), &files);
-    sandbox_add_prefix(&grading->sandbox, (struct sandbox_access){LIST_OF(kit), folder}, &for_compiler);
-    sandbox_add_prefix(&grading->sandbox, (struct sandbox_access){LIST_OF(kit, folder)}, &for_node);
     const char *classes = symbol_of_string(PATH_OF("%s/classes", kit))->string;
     struct solution_options options = {.home = kit,
                                        .files = files.items,
                                        .build_folder = folder,
-                                       .prefix = for_compiler.items,
                                        .library_folder = classes};
-    bool is_built = solution_build(solution, &options, &fatal_error);
-    if (is_built) {
-        forbid_writing(solution, &for_compiler, &for_node);
-    } else {
+    bool is_built = confined_solution_build(solution, &grading->sandbox, kit, options, &fatal_error);
+    if (!is_built) {
         take_fatal_error(result, &fatal_error, GRADE_NO_PROGRAM);
     }
     fatal_error_free(&fatal_error);
-    arguments_free(&for_node);
-    arguments_free(&for_compiler);
     arguments_free(&files);
     return is_built;
 }
@@ -327,7 +304,9 @@ static void try_solution(const struct grading *grading, struct result *result,
         is_saved = take_findings(grading, result, &evaluation);
     }
     if (harness_has_fatal_error(&evaluation.harness)) {
-        take_fatal_error(result, &evaluation.harness.fatal_error, GRADE_STOPPED);
+        struct fatal_error *fatal_error = &evaluation.harness.fatal_error;
+        take_fatal_error(result, fatal_error,
+                         fatal_error->is_syntax_error ? GRADE_NO_PROGRAM : GRADE_STOPPED);
     } else if (result->is_probe && has_bit(evaluation.levels[0].broken, NO_ERROR)) {
         result->state = GRADE_STOPPED; /* the library does not work with this version of the language */
     } else if (is_saved && score_find_missing_outputs(&evaluation) >= 0) {
@@ -345,13 +324,6 @@ void trial_node_run(const struct grading *grading, struct result *result)
 {
     struct solution solution = {0};
 
-    /* The Java library is compiled outside the sandbox, and must be compiled for the Java inside. */
-    if (!grading->sandbox.is_off || grading->sandbox.as_other_user) {
-        struct buffer search_path = {0};
-        buffer_add_format(&search_path, SANDBOX_PATH ":%s", config_text("PATH", "/bin"));
-        setenv("PATH", buffer_string(&search_path), 1);
-        buffer_free(&search_path);
-    }
     unlink(PATH_OF("%s/details", result->work));
     if (build(grading, result, &solution)) {
         try_solution(grading, result, &solution);

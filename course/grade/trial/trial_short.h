@@ -11,7 +11,7 @@
 /* Fills the kit, and builds the simulation. ERROR_PROCESS. */
 int trial_short_prepare(const struct grading *grading, struct error *error);
 
-/* Tries the files in WORK/rule and WORK/shared, and sets the state and the checks of the result. */
+/* Tries the files in WORK/clone, and sets the state and the checks of the result. */
 void trial_short_run(const struct grading *grading, struct result *result);
 
 #endif

@@ -10,6 +10,7 @@ import tempfile
 
 from files import read, write
 from grading import column, need_sandbox
+from ordem import ROOT
 from tap import main
 from test_grade_nodes import (
     JAVA,
@@ -79,6 +80,27 @@ def long_a_copy_with_other_names_is_marked_and_a_similar_program_is_not() -> Non
         assert not os.path.exists(f"{folder}/out/defence/bruno.html") and questions_of(folder, "ana")
 
 
+def test_the_tutorials_solution_is_marked_and_a_syntax_error_does_not_compile() -> None:
+    need_languages()
+    with tempfile.TemporaryDirectory() as folder:
+        for student, page in ("ana", "tutorial.md"), ("bia", "tutorial.pt-BR.md"):
+            attempts = re.findall(r"(?ms)^```python\n(.*?)^```", read(ROOT, f"course/docs/{page}"))
+            write(folder, f"class/{student}.py", attempts[-1])
+        write(folder, "class/caio.py", changed(PYTHON, "def on_start(self):", "def on_start(self)"))
+        write(folder, "class/davi.js", changed(JAVASCRIPT, "extends Node {", "extends Node { ("))
+        write(folder, "class/eva.py", PYTHON + "1 / 0\n")
+        write(folder, "class/fabio.js", JAVASCRIPT + 'JSON.parse("{");\n')
+        options = "--up-to", "alone", "--solution", "none"
+        _, text, rows = grade(folder, "mutual-exclusion", f"{folder}/class", *options)
+
+        marked = {
+            name for name, file in column(rows, "same_as_solution").items() if file.startswith("tutorial")
+        }
+        assert marked == {"ana", "bia"}, text
+        states = [rows[name]["state"] for name in ("caio", "davi", "eva", "fabio")]
+        assert states == ["no_program", "no_program", "stopped", "stopped"], text
+
+
 def long_the_order_of_functions_and_idle_functions_hide_no_copy() -> None:
     need_languages()
     with tempfile.TemporaryDirectory() as folder:
@@ -101,9 +123,9 @@ def long_the_order_of_functions_and_idle_functions_hide_no_copy() -> None:
         }
         for file, code in programs.items():
             write(folder, f"class/{file}", code)
-        listed = write(folder, "class.txt", "Ana Luz\nBia\nCaio\nDavi\nEva\nFabio\nGil\nHugo\n")
+        times = "Name,Last modified (submission)\nAna Luz,2000-12-01 10:00\nBia,2001-01-02 10:00\n"
+        listed = write(folder, "class.csv", times + "Caio,\nDavi,\nEva,\nFabio,\nGil,\nHugo,\n")
         options = "--up-to", "alone", "--students", listed, "--due", "2001-01-01 00:00"
-        os.utime(f"{folder}/class/ana_luz.py", (0, 10**8))
         status, text, rows = grade(folder, quick_exercise(folder, work=1), f"{folder}/class", *options)
         marks = {name: first for name, first in column(rows, "same_as").items() if first}
         assert status == 0 and marks == {"bia": "ana_luz", "fabio": "eva", "hugo": "gil"}, (text, marks)

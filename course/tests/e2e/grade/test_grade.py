@@ -174,7 +174,10 @@ def long_points_come_from_a_file_and_the_solution_must_get_all():
     with tempfile.TemporaryDirectory() as folder:
         late = write(folder, "late.c", rule((DELIVER, DELIVER + DELIVER)))
         points = write(folder, "points", "# Parte 2\ndelivery 6\n no duplicates  3\n\nlate -2\n")
-        status, text, _ = grade(folder, late, "--points", points, "--due", "2020-01-01 12:00")
+        times = write(folder, "times.csv", "Name,Last modified (submission)\nlate,2020-01-02 12:00\n")
+        status, text, _ = grade(
+            folder, late, "--points", points, "--students", times, "--due", "2020-01-01 12:00"
+        )
         assert status == 0 and re.search(r"late +4  ✓ ✗  late", text), text
 
         points = write(folder, "points", "total order 5\n")
@@ -269,7 +272,7 @@ def long_moodles_worksheet_gives_times_and_gets_scaled_grades():
         status, text, _ = grade(
             folder, f"{folder}/files", "--students", sheet, "--points", points, "--due", "2020-09-14 21:51"
         )
-        assert status == 0 and "reliable" not in text, text
+        assert status == 0 and "have no time" not in text, text
 
         rows = table(folder, "out/moodle.csv", "Identificador")
         expected = {"Participante1": "10.00", "Participante2": "7.50", "Participante3": "0.00"}
@@ -311,7 +314,9 @@ def long_clones_are_dated_by_commits_and_one_is_graded_again_like_its_class():
         )
         expected = {"tp-ana": "no", "tp-bia": "yes", "copied": "no", "copied too": "no"}
         assert column(rows, "late") == expected, text
-        assert rows["tp-ana"]["points"] == "10" and "without a reliable time: 2" in text, text
+        assert rows["tp-ana"]["points"] == "10" and "as late: copied, copied too." in " ".join(
+            text.split()
+        ), text
 
         write(files, "tp-bia/src/parte2-multipub/order.c", rule())
         status, text, again = grade(folder, f"{files}/tp-bia")

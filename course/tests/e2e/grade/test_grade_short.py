@@ -145,6 +145,31 @@ def long_a_clone_is_graded_with_its_edited_files():
         assert f"Graded file: caio/{SHORT}" in page(folder, "caio")
 
 
+def long_each_include_means_what_it_means_in_the_students_clone():
+    model = repaired("repairs/parte3.catch-up")
+    header = '#include "common/short/short.h"'
+    relative = model.replace(header, '#include "../../common/short/short.h"')
+    assert relative != model
+    own = "parte3-sequencer/short"
+    submissions = {
+        "relative": {SHORT: relative},
+        "alone": {"short.c": relative},
+        "root": {SHORT: f'{header}\n#include "{own}/mine.h"\n', f"{own}/mine.h": model},
+        "source": {"short.c": f'{header}\n#include "work.c"\n', "work.c": model},
+        "script": {SHORT: UNEDITED + "wrong", "lab/sim/short/compile": "exit 0"},
+    }
+    with tempfile.TemporaryDirectory() as folder:
+        for student, files in submissions.items():
+            for path, text in files.items():
+                write(folder, f"class/{student}/{path}", text)
+        shutil.copytree(f"{ROOT}/common/short", f"{folder}/class/relative/common/short")
+
+        _, text, rows = grade(folder, "--short", "--level", "catch-up", "--solution", "none", TRY_RUNS="20")
+        assert results(rows) == dict.fromkeys(submissions, ("tried", "1")) | {
+            "script": ("no_program", "0")
+        }, text
+
+
 def long_paxos_and_the_chat_are_graded_and_a_page_is_in_the_teachers_language():
     for part, path in ("paxos", "paxos/short/short.c"), ("parte5", "parte5-chat/short/short.c"):
         with tempfile.TemporaryDirectory() as folder:
