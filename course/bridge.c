@@ -7,6 +7,7 @@
 #include "course/engine/real_command/real_command.h"
 #include "course/grade/grade.h"
 #include "course/live/exercise_backend.h"
+#include "course/live/scene_code.h"
 #include "lab/base/encoding.h"
 #include "lab/rule/builder/try_build.h"
 
@@ -126,4 +127,9 @@ int course_provide(char **argv, struct error *error)
 const struct backend_kind *course_backend(void)
 {
     return &exercise_backend;
+}
+
+void course_confine_scene(struct scene *scene, struct arguments *unconfined)
+{
+    scene_code_confine(scene, unconfined);
 }

@@ -6,10 +6,12 @@
  *     player.c, question.c        play the script of one scene, and ask its questions
  *     backend.c                   its processes: part_backend.c with users.c, or the course's
  *     board.c                     the cards that show these processes
+ *     foreign_code.c              confines the code of a scene, or asks before it runs
  *     scene_list.c                finds the scenes
  *     scene.c, cue.c              parse a scene, and each of its actions */
 #include "common/system/directory.h"
 #include "lab/bridge/course.h"
+#include "lab/live/foreign_code.h"
 #include "lab/live/session.h"
 #include "lab/options/options.h"
 #include "lab/run/run_folder.h"
@@ -27,6 +29,9 @@ static bool has_exercise(const struct scene_list *scenes)
 static int play_scenes(struct session *session, const struct lab_options *arguments, struct error *error)
 {
     if (has_exercise(&session->scenes) && course_provide(arguments->argv, error) != 0) {
+        return error->code;
+    }
+    if (!arguments->is_unsafe && foreign_code_review(&session->scenes, error) != 0) {
         return error->code;
     }
     session->arguments = (struct session_arguments){.plays = arguments->plays,

@@ -2,12 +2,11 @@
 
 #include "common/base/words.h"
 #include "common/memory.h"
-#include "common/system/directory.h"
-#include "common/system/file.h"
 #include "course/engine/base/body.h"
 #include "course/engine/exercise/algorithm.h"
 #include "course/engine/story/citation.h"
 #include "course/live/board_world.h"
+#include "course/live/scene_code.h"
 #include "course/live/scene_run.h"
 
 #include <stdlib.h>
@@ -187,41 +186,12 @@ static void describe(struct backend *backend, cJSON *state)
 
 /* ---- opening and closing ---- */
 
-/* Returns the path of a program's file, or NULL after an error. A file that the scene contains is first
- * written among the logs. */
-static const char *provide_program(struct backend *backend, const struct scene_program *program)
-{
-    char path[PATH_MAX];
-
-    if (!program->is_contained) {
-        return symbol_of_string(scene_locate(backend->scene, program->name, path))->string;
-    }
-    path_format(path, "%s/program/%s", backend->options.directory, program->name);
-    if (directory_make(FOLDER_OF(path), "--out", &backend->notice) != 0) {
-        return NULL;
-    }
-    int reason = file_replace(path, buffer_text(&program->text), 0666);
-    if (reason != 0) {
-        error_set_errno(&backend->notice, ERROR_FILE, reason, "%.200s", path);
-        return NULL;
-    }
-    return symbol_of_string(path)->string;
-}
-
 static bool build_solution(struct backend *backend, struct exercise_nodes *nodes)
 {
-    const struct scene *scene = backend->scene;
-    const char *files[SCENE_PROGRAMS_MAX + 1] = {0};
     struct fatal_error fatal_error = {0};
+    bool is_built = scene_code_build(backend->scene, &nodes->exercise, backend->options.directory,
+                                     &nodes->solution, &fatal_error);
 
-    for (size_t i = 0; i < scene->program_count; i++) {
-        files[i] = provide_program(backend, &scene->programs[i]);
-        if (files[i] == NULL) {
-            return false;
-        }
-    }
-    const struct solution_options options = {nodes->exercise.home, files};
-    bool is_built = solution_build(&nodes->solution, &options, &fatal_error);
     if (!is_built) {
         report_fatal_error(backend, &fatal_error);
     }
@@ -234,13 +204,9 @@ static bool open_exercise(struct backend *backend)
     const struct scene *scene = backend->scene;
     struct exercise_nodes *nodes = memory_new_zeroed(1, sizeof *nodes);
     struct trace trace;
-    char folder[PATH_MAX];
-    bool is_beside =
-        strchr(scene->exercise, '/') != NULL && exercise_exists(scene_locate(scene, scene->exercise, folder));
-    const char *name = is_beside ? folder : scene->exercise;
     const char *algorithm = scene->algorithm[0] != '\0' ? scene->algorithm : NULL;
 
-    if (exercise_open(&nodes->exercise, name, &backend->notice) != 0 ||
+    if (scene_code_open_exercise(scene, &nodes->exercise, &backend->notice) != 0 ||
         algorithm_apply(&nodes->exercise, algorithm, &backend->notice) != 0 ||
         scene_choose_trace(scene, &nodes->exercise, &trace, &backend->notice) != 0 ||
         !build_solution(backend, nodes)) {

@@ -21,7 +21,7 @@ wasm_modules := $(addprefix common/,config memory json/json json/json_scan syste
 wasm_modules += $(addprefix common/base/,buffer error random text words_locale)
 wasm_modules += $(addprefix lab/base/,arguments encoding program_image wrap)
 wasm_modules += $(addprefix lab/,judge/linearizability live/board live/scene/cue live/scene/scene plan/schedule)
-wasm_modules += lab/logs/log_message course/live/board_world course/live/scene_run
+wasm_modules += lab/logs/log_message lab/rule/tried_code course/live/board_world course/live/scene_run
 wasm_objects := $(patsubst %.c,$(wasm_out)/%.o,$(wildcard $(wasm_folders:=/*.c)) $(wasm_modules:=.c))
 
 # The code of `lab live` includes these. The page calls nothing that needs the library of cJSON.

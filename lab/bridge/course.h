@@ -16,7 +16,9 @@
 /* For the program that this script links: the folder that has exercises/. */
 #define TRY_TOP_VARIABLE "TRY_TOP"
 
+struct arguments;
 struct backend_kind;
+struct scene;
 
 /* True if this `lab try` or `lab run` is about an exercise. argv[0] is the command's name. */
 bool course_takes(int argc, char **argv);
@@ -39,5 +41,9 @@ int course_provide(char **argv, struct error *error);
 
 /* The backend that plays the scenes of exercises (lab/live/backend.h). Call course_provide first. */
 const struct backend_kind *course_backend(void);
+
+/* Sets `is_confined` of an exercise's scene if it has foreign code, and the sandbox can run that. Appends the
+ * foreign files that would run outside it (lab/live/foreign_code.h). Call course_provide first. */
+void course_confine_scene(struct scene *scene, struct arguments *unconfined);
 
 #endif

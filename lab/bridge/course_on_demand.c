@@ -140,3 +140,9 @@ const struct backend_kind *course_backend(void)
 {
     return NULL;
 }
+
+void course_confine_scene(struct scene *scene, struct arguments *unconfined)
+{
+    (void)scene;
+    (void)unconfined;
+}

@@ -5,6 +5,7 @@
 #include "common/system/file.h"
 #include "course/engine/command/scene_text.h"
 #include "course/engine/world/replay.h"
+#include "lab/rule/tried_code.h"
 
 #define PROGRAM_FOLDER "program"
 
@@ -15,6 +16,7 @@ static bool copy_file(const char *from, const char *to)
                      file_read(from, 4 * SOLUTION_FILE_MAX, &content) == 0 &&
                      file_replace(to, buffer_text(&content), 0666) == 0;
 
+    tried_code_add(buffer_text(&content));
     buffer_free(&content);
     return is_copied;
 }
@@ -51,6 +53,7 @@ bool exercise_scene_save(struct harness *harness, const struct solution *solutio
                              STRING_OF(_("Violated: %s"),
                                        wording_choose(harness->exercise->guarantees[guarantee].title)));
     exercise_scene_add_settings(&scene, harness->exercise, &taken, folder);
+    tried_code_add(text_of(harness->exercise->folder));
     bool is_saved = add_program(&scene, solution, folder);
     exercise_scene_add_steps(&scene, harness, &taken);
     buffer_add_format(&scene, "  expect violated %s\n", harness->exercise->guarantees[guarantee].key);

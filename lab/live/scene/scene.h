@@ -112,6 +112,7 @@ struct scene {
     uint32_t seed; /* of the nodes' random numbers */
     struct scene_program programs[SCENE_PROGRAMS_MAX];
     size_t program_count;
+    bool is_confined; /* the programs run in a sandbox; foreign_code.h decides that */
 
     struct cue *cues; /* owned; the first is a step */
     size_t count, capacity;

@@ -9,6 +9,7 @@
 #include <dirent.h>
 #include <fnmatch.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define SCENE_FILE_MAX (1024 * 1024)
@@ -126,6 +127,15 @@ static bool find_bundled(const char *name, char path[PATH_MAX])
         }
     }
     return false;
+}
+
+bool scene_list_ships_program(const char *path)
+{
+    char bundled[PATH_MAX];
+    struct stat own, other;
+
+    return find_bundled(PATH_OF("programs/%s", basename(path)), bundled) && stat(bundled, &own) == 0 &&
+           stat(path, &other) == 0 && own.st_dev == other.st_dev && own.st_ino == other.st_ino;
 }
 
 /* Does nothing if no scene has that name, if the list has it already, or if this lab cannot play it. */

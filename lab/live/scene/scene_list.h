@@ -16,6 +16,9 @@ struct scene_list {
  * scenes, in the order of a course. Returns false if there are mistakes. */
 bool scene_list_read(struct scene_list *list, char *const *arguments, int count);
 
+/* True if this file is a program of one of Ordem's own scenes. */
+bool scene_list_ships_program(const char *path);
+
 void scene_list_free(struct scene_list *list);
 
 #endif

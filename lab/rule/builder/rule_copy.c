@@ -1,8 +1,11 @@
 #include "lab/rule/builder/rule_copy.h"
 
 #include "common/system/directory.h"
+#include "lab/rule/tried_code.h"
 #include "lab/sim/order_search/try.h"
 
+#include <dirent.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -49,11 +52,53 @@ static bool copy_rules(const struct task *task, const char *replaced, const char
            copy_own_rule(task, replaced, path, copy);
 }
 
+/* Calls `visit` for each file of a copy that a compiler may get. The text is NULL if it cannot be read. */
+static void visit_sources(const char *copy,
+                          void (*visit)(const char *path, const struct buffer *text, void *context),
+                          void *context)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(copy, &entries, NULL, alphasort);
+    struct buffer text = {0};
+
+    for (int i = 0; i < count; i++) {
+        const char *path = PATH_OF("%s/%s", copy, entries[i]->d_name);
+        if (fnmatch("*.[ch]", entries[i]->d_name, 0) == 0) {
+            visit(path, file_read(path, SOURCE_MAX, &text) == 0 ? &text : NULL, context);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+    buffer_free(&text);
+}
+
+static void remember(const char *path, const struct buffer *text, void *context)
+{
+    (void)path;
+    (void)context;
+    if (text != NULL) {
+        tried_code_add(buffer_text(text));
+    }
+}
+
 void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program)
 {
     const char *copy = PATH_OF("%s.rules", program);
 
     if (directory_remove(copy, NULL) == 0 && copy_rules(task, replaced, path, copy)) {
         setenv(TRY_COPY_VARIABLE, copy, 1);
+        visit_sources(copy, remember, NULL);
     }
+}
+
+static void list_if_untried(const char *path, const struct buffer *text, void *paths)
+{
+    if (text == NULL || !tried_code_has(buffer_text(text))) {
+        arguments_add(paths, LIST_OF(path));
+    }
+}
+
+void rule_copy_list_untried(const char *copy, struct arguments *paths)
+{
+    visit_sources(copy, list_if_untried, paths);
 }

@@ -55,7 +55,7 @@ def append(path, text):
 def play(rules, part, **environment):
     scene = rules / "a.scene"
     scene.write_text(f"title t\npart {part}\nrule .\nstep s\n{STEPS[part]}")
-    return lab("live", "--play", "--out", f"{rules.parent}/logs", str(scene), **environment)
+    return lab("live", "--play", "--unsafe", "--out", f"{rules.parent}/logs", str(scene), **environment)
 
 
 def check_edited(commit, part, *names, **environment):
@@ -82,7 +82,7 @@ def test_the_scenes_that_the_last_release_saved_end_with_their_violation():
         for scene in scenes:
             logs = f"{scene}.logs"
             status, out, errors = lab(
-                "live", "--play", "--out", logs, str(scene), AMQP_URL=shared_broker().url
+                "live", "--play", "--unsafe", "--out", logs, str(scene), AMQP_URL=shared_broker().url
             )
             assert status == 0 and "✗" in out, (scene, out, errors)
 

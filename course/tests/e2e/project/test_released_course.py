@@ -40,7 +40,7 @@ def long_grading_continues_in_an_old_folder_of_grades():
 def check_the_saved_run(folder, exercise, solution, guarantee, sentence, *options):
     scene = f"runs/try-{os.path.basename(exercise)}-node/run.scene"
     assert f"expect violated {guarantee}" in Path(folder, scene).read_text()
-    done = lab_in(folder, "live", "--play", scene, "--out", "played")
+    done = lab_in(folder, "live", "--play", "--unsafe", scene, "--out", "played")
     assert done.returncode == 0, done
     done = lab_in(folder, "try", exercise, solution, *options, "--again")
     assert done.returncode == 1 and re.search(sentence, done.stdout), done
@@ -68,7 +68,9 @@ def long_an_old_exercise_of_a_teacher_is_checked_and_handed_out():
 
 
 def long_an_old_class_of_an_exercise_keeps_its_points():
-    expected = [("ana", "10", "10", "no"), ("bruno", "5", "10", "yes"), ("carla", "0", "10", "no")]
+    """Only the date of a file made bruno late, so that mark goes when he is graded again."""
+    stored = [("ana", "10", "10", "no"), ("bruno", "5", "10", "yes"), ("carla", "0", "10", "no")]
+    undated = [stored[0], ("bruno", "6", "10", "no"), stored[2]]
     options = (
         "--students",
         "class.txt",
@@ -80,10 +82,10 @@ def long_an_old_class_of_an_exercise_keeps_its_points():
         "7",
     )
     with saved("grading", "7847ec2f") as folder:
-        for out, arguments in (
-            ("grades", ("submissions/carla",)),
-            ("grades", ("submissions/bruno",)),
-            ("again", ("submissions", *options, "--out", "again")),
+        for out, arguments, expected in (
+            ("grades", ("submissions/carla",), stored),
+            ("grades", ("submissions/bruno",), undated),
+            ("again", ("submissions", *options, "--out", "again"), undated),
         ):
             done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
             assert done.returncode == 0, done
@@ -116,7 +118,7 @@ def long_a_class_with_the_default_points_of_1_3_is_graded_again_and_keeps_its_ol
         assert done.returncode == 0, done
         ana, bruno, carla, davi = (int(points) for (points,) in grades_in(f"{folder}/grades", "points"))
         assert 100 == ana > bruno > carla >= davi == 0, done
-        kept = "name", "most", "late", "state", "reorders.exclusion", "reorders.entry"
+        kept = "name", "most", "state", "reorders.exclusion", "reorders.entry"
         assert grades_in(f"{folder}/grades", *kept) == grades_in(f"{folder}/grades/earlier/1", *kept)
         assert grades_in(f"{folder}/grades/earlier/1", "name", "points", "most", "late") == [
             ("ana", "100", "100", "no"),
@@ -191,7 +193,7 @@ def files_in(folder: str) -> set[Path]:
 
 
 def long_a_class_with_points_for_levels_keeps_its_algorithm_and_its_grades():
-    kept = "name", "points", "most", "state", "late", "same_as", "levels.asks-all", "levels.tie"
+    kept = "name", "points", "most", "state", "same_as", "levels.asks-all", "levels.tie"
     options = "--students", "class.txt", "--due", "2026-12-01 23:59", "--seed", "7"
     with saved("grading", "09e4f49c") as folder:
         expected = grades_in(f"{folder}/grades", *kept)
@@ -241,12 +243,14 @@ def columns_in(folder: str) -> set[str]:
 
 
 def long_a_class_keeps_the_terms_of_its_handout_and_an_extension():
+    """Only the date of a file made student4 late, so that mark goes when student4 is graded again."""
     options = "--students", "class.txt", "--due", "2026-12-01 23:59", "--seed", "7"
     with saved("grading", "be6cc1bf") as folder:
         files, columns = files_in(f"{folder}/grades"), columns_in(f"{folder}/grades")
         for out, arguments, late in (
-            ("grades", ("submissions/student4",), "no no no yes no"),
-            ("again", ("submissions", *options, "--out", "again"), "no yes no yes no"),
+            ("grades", ("submissions/student1",), "no no no yes no"),
+            ("grades", ("submissions/student4",), "no no no no no"),
+            ("again", ("submissions", *options, "--out", "again"), "no no no no no"),
         ):
             done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
             assert done.returncode == 0, done
