@@ -194,7 +194,7 @@ static void watch_learners(struct proposer_process *proposer)
 {
     struct paxos_process *process = &proposer->process;
 
-    if (proposer->rule.phase != PROPOSER_LEADS || process->peers.of[ROLE_LEARNER].count == 0) {
+    if (proposer->rule.phase != PROPOSER_LEADS) {
         return;
     }
     if (peers_with_circuit(&process->peers, ROLE_LEARNER, CIRCUIT_CLOSED) == 0) {

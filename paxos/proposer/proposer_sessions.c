@@ -24,16 +24,8 @@ static void ask(struct proposer_process *proposer, uint32_t learners)
 
 void proposer_sessions_ask(struct proposer_process *proposer)
 {
-    const struct peer_group *learners = &proposer->process.peers.of[ROLE_LEARNER];
-    struct outcomes *outcomes = &proposer->writes.outcomes;
-
-    if (!needs_copy(proposer)) {
-        return;
-    }
-    if (learners->count > 0) {
-        ask(proposer, learners->others);
-    } else { /* without LEARNERS, the leader can only compare with the sessions that it has */
-        outcomes_copied(outcomes, outcomes->decided.forgotten, outcomes->sessions.noted);
+    if (needs_copy(proposer)) {
+        ask(proposer, proposer->process.peers.of[ROLE_LEARNER].others);
     }
 }
 

@@ -61,6 +61,9 @@ bool outcomes_take(struct outcomes *outcomes, outcomes_digest *digest_of, struct
         if (!outcome->repeated) {
             sessions_set_digest(&outcomes->sessions, outcome->name, digest_of(command));
         }
+    } else {
+        /* Paxos decides one value for each instance, unless an acceptor's disk has gone back in time. */
+        outcome->is_missing = !sessions_has(&outcomes->sessions, outcome->name);
     }
     outcome->digest = sessions_get_digest(&outcomes->sessions, outcome->name);
     return true;

@@ -20,6 +20,7 @@ struct outcome {
     uint64_t instance;
     uint32_t digest; /* of the command that takes effect under this name; 0 if that is unknown */
     bool repeated;   /* that command is known to be an earlier one */
+    bool is_missing; /* a learner has applied this instance without the command, so it may have no effect */
 };
 
 /* Returns the digest of what a command writes. It is never 0. */

@@ -100,6 +100,11 @@ bool sessions_note(struct sessions *sessions, uint64_t client, uint64_t timestam
     return true;
 }
 
+bool sessions_has(const struct sessions *sessions, struct session session)
+{
+    return find_place(sessions, session) != 0;
+}
+
 void sessions_set_digest(struct sessions *sessions, struct session session, uint32_t digest)
 {
     uint32_t place = find_place(sessions, session);

@@ -28,6 +28,9 @@ struct sessions {
 /* Remembers a command. Returns false, and changes nothing, if the command is known already. */
 bool sessions_note(struct sessions *sessions, uint64_t client, uint64_t timestamp);
 
+/* True if the table remembers this command. */
+bool sessions_has(const struct sessions *sessions, struct session session);
+
 /* A digest of a command's content tells a retry from a different command with the same client and timestamp.
  * The first function does nothing for an unknown command. The second returns 0 if no digest was set:
  * a checkpoint from before version 2.0.0 has none. */

@@ -202,18 +202,6 @@ def test_a_new_leader_answers_writes_once_one_learner_answers():
         assert_only_retries_succeed(cluster.start(cluster.learners[1]), first)
 
 
-def test_a_new_leader_without_a_list_of_learners_knows_the_ids_of_its_own_decisions():
-    with Cluster(proposers=1, learners=1) as cluster:
-        (leader,) = cluster.proposers
-        write_until_forgotten(cluster.start())
-        leader.kill()
-        leader.start(LEARNERS="").wait_healthy()
-        later = cluster.command(operation="SET", resource="z", data=1)
-        assert cluster.propose(later)[0] == 200
-        assert cluster.propose(later)[1].get("repeated")
-        assert cluster.propose(later | {"data": 2})[0] == 409
-
-
 def test_an_id_from_a_checkpoint_without_digests_counts_as_a_retry():
     with Cluster(proposers=1, learners=1) as cluster:
         first = write_until_forgotten(cluster.start())

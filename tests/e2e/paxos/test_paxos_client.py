@@ -162,7 +162,7 @@ def test_the_prompt_runs_commands_from_a_pipe():
 
 
 def test_the_client_follows_a_redirect_to_the_leader():
-    with Cluster() as cluster:
+    with Cluster(learners=1) as cluster:
         leader = cluster.start().leader()
         for follower in (member for member in cluster.proposers if member is not leader):
             status, (reply,), _ = prompt(["SET x 1"], follower.address)
@@ -403,8 +403,8 @@ def test_invalid_arguments_are_refused():
 
 
 def test_the_client_waits_for_a_leader():
-    with FakeProposer((503, {"error": "no leader"})) as idle, Cluster() as cluster:
-        cluster.start(*cluster.acceptors)
+    with FakeProposer((503, {"error": "no leader"})) as idle, Cluster(learners=1) as cluster:
+        cluster.start(*cluster.acceptors, *cluster.learners)
         target = f"{idle.address},{addresses(cluster.proposers)}"
         process = subprocess.Popen(
             [program("paxos"), "client", "--target", target, "--timeout", str(LIMIT)],

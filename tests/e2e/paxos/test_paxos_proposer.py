@@ -133,6 +133,7 @@ def test_invalid_settings_are_refused():
             ({"NODE_ID": "3"}, "NODE_ID is 3"),
             ({"NODE_ID": "x"}, "NODE_ID"),
             ({"ACCEPTORS": ""}, "ACCEPTORS"),
+            ({"LEARNERS": ""}, "LEARNERS is not set"),
             ({"ACCEPTORS": "127.0.0.1:1,127.0.0.1:2,127.0.0.1:1"}, "twice, at positions 1 and 3"),
             ({"LEARNERS": "localhost:1,127.0.0.1:1"}, "LEARNERS has 127.0.0.1:1 twice"),
             ({"PROPOSERS": "a:b:c"}, "PROPOSERS"),

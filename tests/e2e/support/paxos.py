@@ -70,6 +70,8 @@ class Member:
             "DATA_DIR": self.folder,
             "LOG_FILE": self.log_path,
         }
+        if self.role == "proposer" and not self.cluster.learners:
+            own["LEARNERS"] = self.cluster.absent_learner
         environment = self.cluster.environment() | own | self.cluster.settings | settings
 
         with open(self.screen_path, "ab") as screen:
@@ -78,6 +80,7 @@ class Member:
                 stdin=subprocess.DEVNULL,
                 stdout=screen,
                 stderr=screen,
+                cwd=self.cluster.folder,
                 env=environment,
             )
         return self
@@ -151,7 +154,7 @@ class Cluster:
             "store": stores,
             "client": clients,
         }
-        self._held = hold_ports(sum(counts.values()))
+        self._held = hold_ports(sum(counts.values()) + 1)
         ports = (held.getsockname()[1] for held in self._held)
         self.members = {
             role: [Member(self, role, i + 1, next(ports)) for i in range(counts[role])] for role in ROLES
@@ -159,6 +162,7 @@ class Cluster:
         self.proposers, self.acceptors = self.members["proposer"], self.members["acceptor"]
         self.learners, self.stores = self.members["learner"], self.members["store"]
         self.clients = self.members["client"]
+        self.absent_learner = f"127.0.0.1:{next(ports)}"  # a proposer requires one, even if it never runs
         self._timestamps = itertools.count(1)
 
     def __enter__(self):
