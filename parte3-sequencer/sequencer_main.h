@@ -2,6 +2,9 @@
 #ifndef ORDEM_SEQUENCER_MAIN_H
 #define ORDEM_SEQUENCER_MAIN_H
 
+/* The ids of so many writes are sent with a state. Every peer sends one for each gap. */
+#define STATE_IDS 4096
+
 #define SEQUENCER_NAME "sequencer" /* default of NODE_ID */
 
 /* The struct links_group of this part. */

@@ -111,6 +111,7 @@ static void on_stop(struct shell *shell)
     kv_service_free(&replica->service);
     kv_store_free(&replica->store);
     recent_free(&replica->applied);
+    recent_free(&replica->reads);
     recent_free(&replica->submitted);
     recent_free(&replica->copies);
     buffer_free(&replica->snapshot);

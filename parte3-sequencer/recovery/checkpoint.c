@@ -5,6 +5,7 @@
 
 #include "common/base/min_max.h"
 #include "common/base/random.h"
+#include "common/replica/ids.h"
 
 /* Returns false if the history lacks the next command. */
 static bool apply_next(struct checkpoint *checkpoint, const struct history *history)
@@ -15,6 +16,9 @@ static bool apply_next(struct checkpoint *checkpoint, const struct history *hist
         return false;
     }
     kv_store_apply(&checkpoint->store, next);
+    if (command_is_write(next->command_type)) {
+        ids_add(&checkpoint->writes, next, next->seq);
+    }
     checkpoint->seq++;
     return true;
 }
@@ -54,11 +58,28 @@ bool checkpoint_repair(struct checkpoint *checkpoint, const struct history *hist
     }
     checkpoint_skip_to(&offered, history, checkpoint->seq);
     if (!summary_is_better(offered.summary, checkpoint->summary)) {
-        kv_store_free(&offered.store);
+        checkpoint_free(&offered);
         return false;
     }
-    kv_store_free(&checkpoint->store);
+    checkpoint_free(checkpoint);
     *checkpoint = offered;
     checkpoint_advance(checkpoint, history);
     return true;
+}
+
+/* The table forgets its oldest entries first, so the earlier ids must come first. */
+void checkpoint_add_earlier_ids(struct checkpoint *checkpoint, struct text ids)
+{
+    struct buffer later = {0};
+
+    recent_write(&checkpoint->writes, &later);
+    recent_restore(&checkpoint->writes, ids);
+    recent_merge(&checkpoint->writes, buffer_text(&later));
+    buffer_free(&later);
+}
+
+void checkpoint_free(struct checkpoint *checkpoint)
+{
+    kv_store_free(&checkpoint->store);
+    recent_free(&checkpoint->writes);
 }

@@ -12,6 +12,7 @@
 
 struct checkpoint {
     struct kv_store store;
+    struct recent writes;         /* the ids of the last writes in the store */
     int64_t seq;                  /* each command up to here is applied or skipped */
     struct store_summary summary; /* of the skipped ones */
 };
@@ -26,5 +27,10 @@ void checkpoint_skip_to(struct checkpoint *checkpoint, const struct history *his
  * the checkpoint and returns true. */
 bool checkpoint_repair(struct checkpoint *checkpoint, const struct history *history, int64_t seq,
                        struct store_summary summary, struct text snapshot);
+
+/* Adds the ids that came with that store, as a list of common/base/recent.h. */
+void checkpoint_add_earlier_ids(struct checkpoint *checkpoint, struct text ids);
+
+void checkpoint_free(struct checkpoint *checkpoint);
 
 #endif

@@ -27,6 +27,16 @@ void sequencer_recovery_confirmed(struct sequencer_recovery *recovery, struct me
     checkpoint_advance(&recovery->checkpoint, &recovery->history);
 }
 
+/* The rule remembers the last commands of any type, so reads push a write out. The checkpoint keeps it. */
+void sequencer_recovery_recall(struct sequencer_recovery *recovery, const struct message *command)
+{
+    int64_t seq;
+
+    if (command_is_write(command->command_type) && ids_find(&recovery->checkpoint.writes, command, &seq)) {
+        ids_add(&recovery->rule->ordered, command, seq);
+    }
+}
+
 /* ---- rebuilding the counter ---- */
 
 /* At every connect the sequencer reads the history queue before the first command.
@@ -122,6 +132,11 @@ bool sequencer_recovery_take_store(struct sequencer_recovery *recovery, int64_t 
            checkpoint_repair(&recovery->checkpoint, &recovery->history, seq, summary, snapshot);
 }
 
+void sequencer_recovery_take_ids(struct sequencer_recovery *recovery, struct text ids)
+{
+    checkpoint_add_earlier_ids(&recovery->checkpoint, ids);
+}
+
 /* ---- helping a node ---- */
 
 struct message *sequencer_recovery_next(const struct sequencer_recovery *recovery, int64_t seq)
@@ -179,5 +194,5 @@ enum sequencer_answer sequencer_recovery_answer(struct sequencer_recovery *recov
 void sequencer_recovery_free(struct sequencer_recovery *recovery)
 {
     history_free(&recovery->history);
-    kv_store_free(&recovery->checkpoint.store);
+    checkpoint_free(&recovery->checkpoint);
 }

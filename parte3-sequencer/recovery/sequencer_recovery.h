@@ -37,6 +37,9 @@ void sequencer_recovery_numbered(struct sequencer_recovery *recovery, int64_t se
 /* The broker has confirmed a numbered command. */
 void sequencer_recovery_confirmed(struct sequencer_recovery *recovery, struct message *message);
 
+/* Call this before the rule gets a command. If that is the retry of an old write, the rule then knows it. */
+void sequencer_recovery_recall(struct sequencer_recovery *recovery, const struct message *command);
+
 /* The broker's history has this command. Returns false if another command has the same number. */
 bool sequencer_recovery_read(struct sequencer_recovery *recovery, struct message *message);
 
@@ -63,6 +66,9 @@ bool sequencer_recovery_wants_store(struct sequencer_recovery *recovery, uint64_
 /* A node sent its store after command `seq`. Returns true if that has improved the checkpoint. */
 bool sequencer_recovery_take_store(struct sequencer_recovery *recovery, int64_t seq,
                                    struct store_summary summary, struct text snapshot);
+
+/* If so, call this with the ids that came with the store. */
+void sequencer_recovery_take_ids(struct sequencer_recovery *recovery, struct text ids);
 
 /* These return a numbered command of the history, or NULL: the first from `seq` on; the copy of `command`;
  * and that copy only if it may have reached no queue but the history. The caller gets no reference. */

@@ -8,7 +8,7 @@
 
 static bool is_follower(const struct node *node)
 {
-    return !node->order.leading && !node->replica.links.not_ready_yet;
+    return !node->order.leading && !leader_is_starting(node);
 }
 
 bool catch_up_misses_leader(const struct node *node)
@@ -86,27 +86,35 @@ void catch_up_ask(struct node *node)
 
 void catch_up_fill_gap(struct node *node)
 {
-    if (!recovery_is_under_way(&node->replica.links.recovery) && !leader_ignores_newest_epoch(node)) {
+    if (!recovery_is_under_way(&node->replica.links.recovery) && !histories_ignore_newest_epoch(node)) {
         catch_up_ask(node);
     }
 }
 
 /* ---- events ---- */
 
-/* A peer asks for a state. This node answers if it has the requested updates, or a newer epoch. */
+static void send_state(struct node *node, const struct recovery_note *note)
+{
+    recovery_answer(&node->replica.links.recovery, note, node->order.epoch, node->replica.applied_seq,
+                    replica_snapshot(&node->replica));
+}
+
+/* A peer asks for a state. This node answers if it has a newer epoch, or the requested number. With an older
+ * epoch, it still helps a leader that starts from an old copy. */
 static void on_ask(struct node *node, const struct recovery_note *note)
 {
     bool newer = node->order.epoch > note->epoch;
+    bool has_number =
+        node->replica.applied_seq >= note->seq && (node->order.epoch == note->epoch || note->seq > 0);
 
     leader_check_peer(node, note->epoch, note->seq - 1);
     order_hear(&node->order, note->epoch, 0, &node->actions);
     if (node->order.known_epoch > node->order.epoch && node->order.known_epoch > note->epoch) {
         catch_up_ask(node); /* tells the sender about the newer epoch */
     }
-    if (newer || (node->order.epoch == note->epoch && node->replica.applied_seq >= note->seq)) {
+    if (newer || has_number) {
         recovery_report(&node->replica.links.recovery, note, node->order.epoch, node->replica.applied_seq);
-        recovery_answer(&node->replica.links.recovery, note, node->order.epoch, node->replica.applied_seq,
-                        replica_snapshot(&node->replica));
+        send_state(node, note);
     }
 }
 
@@ -120,17 +128,26 @@ static void install(struct node *node, const struct recovery_note *state)
     recent_restore(&node->replica.applied, state->recent);
     audit_peer_state(&node->audit, state, &earlier);
     group_install(node, state);
-    leader_record_state(node, &earlier);
+    histories_record_state(node, &earlier);
+    leader_listen_again(node); /* another peer may be further ahead */
     recent_free(&earlier);
 }
 
 static void on_state(struct node *node, const struct recovery_note *note)
 {
+    struct recovery_note state = *note;
+
     leader_check_peer(node, note->epoch, note->seq);
-    if (leader_keeps_log(node, note)) {
+    if (histories_prefer_state(node, note)) {
+        state.epoch = node->order.epoch; /* its next epoch must still be higher than its last */
+        node_reset_order(node);
+    } else if (histories_keep_store(node, note)) {
         order_hear(&node->order, note->epoch, note->seq, &node->actions);
-    } else if (order_install(&node->order, note->epoch, note->seq, &node->actions)) {
-        install(node, note);
+        send_state(node, note); /* if the sender is the leader, it takes this store */
+        return;
+    }
+    if (order_install(&node->order, state.epoch, state.seq, &node->actions)) {
+        install(node, &state);
         reads_release(node);
     }
 }
@@ -204,7 +221,7 @@ void catch_up_receive(struct node *node, const struct recovery_note *note)
     case NOTE_ECHO: /* this node's request has reached all connected peers */
         leader_await_answers(node);
         break;
-    case NOTE_STRANGER: /* this node has taken the sender's id meanwhile */
+    case NOTE_STRANGER: /* this node has joined the sender's group */
         break;
     }
 }

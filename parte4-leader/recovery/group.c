@@ -1,18 +1,27 @@
-/* A log from another group must not replace this group's data. So each log has a random group id, which
- * travels with each state.
+/* Each log has a random *group id*, which travels with each note and each update. Epochs and numbers count
+ * only within one group, so another group's leader must not replace this group's data.
  *
- * A leader that starts with updates on its disk is "unconfirmed" until it hears its own id from a peer. A
- * peer that has updates under another id ignores such a leader, and turns it away. The leader then exits,
- * unless both have the same history: a log from before version 2.0.0 gets a new id when it is opened.
- *
- * A leader with an empty log is never turned away, and a node without updates turns no leader away. */
+ * A node that has updates ignores all other groups, and turns their leaders away. A node without updates has
+ * nothing to lose, so it joins the other group. A leader that has updates and is turned away exits. */
 #include "../node.h"
-#include "common/base/min_max.h"
-#include "common/base/random.h"
+#include "common/base/words.h"
 
 static struct recovery *notes_of(struct node *node)
 {
     return &node->replica.links.recovery;
+}
+
+static bool has_updates(const struct node *node)
+{
+    return node->order.next_seq > 1;
+}
+
+/* A short leader has no id, and so its followers have none. */
+static bool is_other_group(struct node *node, int64_t group)
+{
+    int64_t own = notes_of(node)->group;
+
+    return group != 0 && group != own && (own != 0 || !has_updates(node));
 }
 
 static void set_id(struct node *node, int64_t id)
@@ -23,89 +32,109 @@ static void set_id(struct node *node, int64_t id)
 
 void group_open(struct node *node)
 {
-    const struct uuid random = uuid_new();
-    int64_t new_id = 1 + summary_add(0, random_hash(text_of(random.text)));
-
-    set_id(node, node->log.group != 0 ? node->log.group : new_id);
-    notes_of(node)->unconfirmed_seq = node->log.seq;
+    set_id(node, node->log.group != 0 ? node->log.group : recovery_new_group());
 }
 
 void group_install(struct node *node, const struct recovery_note *state)
 {
-    if (state->group != 0) { /* the followers of a short leader have none */
+    if (state->group != 0) {
         set_id(node, state->group);
     }
-    notes_of(node)->unconfirmed_seq = 0;
 }
 
-/* ---- an unconfirmed leader ---- */
+/* ---- a node without updates ---- */
 
-/* True if one history continues the other. The note has the peer's update at the end of the shorter one. */
-static bool shares_history(struct node *node, const struct recovery_note *note)
+/* The node forgets the epochs of its earlier group. Its reads wait for the new group's store. */
+static void join(struct node *node, int64_t group)
 {
-    int64_t own_seq = notes_of(node)->unconfirmed_seq;
-    bool would_erase = own_seq < note->seq && node->order.epoch > note->epoch;
-    struct recent theirs = {0};
-    int64_t seq = MESSAGE_NO_SEQ;
-
-    recent_restore(&theirs, note->recent);
-    if (recent_count(&theirs) > 0) {
-        const struct uuid id = recent_at(&theirs, 0, &(int64_t){0});
-        uint32_t digest = recent_digest(&node->replica.applied, text_of(id.text));
-        uint32_t their_digest = recent_digest(&theirs, text_of(id.text));
-        if (digest == their_digest || digest == 0 || their_digest == 0) {
-            (void)recent_find(&node->replica.applied, text_of(id.text), &seq);
-        }
-    }
-    recent_free(&theirs);
-    return seq == MIN(own_seq, note->seq) && !would_erase;
+    set_id(node, group);
+    node_reset_order(node);
+    node->has_recovered = false;
+    leader_listen_again(node);
 }
 
+/* A follower joins no leader that only asks, because the group may still turn that leader away. */
+static bool empty_follower_admits(struct node *node, const struct recovery_note *note)
+{
+    if (note->type == NOTE_ASK) {
+        return note->epoch <= node->order.known_epoch;
+    }
+    join(node, note->group);
+    return true;
+}
+
+/* Between two empty leaders, the higher epoch decides, as within one group. */
+static bool empty_leader_admits(struct node *node, const struct recovery_note *note)
+{
+    if (recovery_last_seq(note) > 0) {
+        join(node, note->group);
+        order_hear(&node->order, note->epoch, recovery_last_seq(note), &node->actions);
+    }
+    return true;
+}
+
+/* ---- a node that has updates ---- */
+
+/* A log from before version 2.0.0 gets a new id when it is opened. Its history shows if it is the group's. */
 static void on_turned_away(struct node *node, const struct recovery_note *note)
 {
     struct error error;
 
-    if (!shares_history(node, note)) {
-        error_set(&error, ERROR_CONFIG,
-                  "%.80s has the log of another group than %.*s: to start afresh, move that folder away; to "
-                  "continue its log, first stop all other nodes",
-                  node->log.folder, (int)note->node.length, note->node.bytes);
-        shell_die(&node->replica.shell, &error);
+    if (leader_is_starting(node) && histories_agree(node, note)) {
+        set_id(node, note->group);
+        leader_listen_again(node);
+        catch_up_ask(node); /* the peers have ignored the first request */
+        return;
     }
-    group_install(node, note);
-    leader_await_answers(node);
-    catch_up_ask(node); /* the peers have ignored the first request */
+    error_set(&error, ERROR_CONFIG,
+              "%.80s has the log of another group than %.*s, and both have updates. To continue with this "
+              "log, first stop that node and its peers. To continue with their store, set another DATA_DIR",
+              node->log.folder, (int)note->node.length, note->node.bytes);
+    shell_die(&node->replica.shell, &error);
+}
+
+static void keep_apart(struct node *node, const struct recovery_note *note)
+{
+    bool may_be_leader = note->type == NOTE_LEADER || note->type == NOTE_ASK;
+
+    if (note->type == NOTE_STRANGER && node->starts_leading) {
+        on_turned_away(node, note);
+    } else if (may_be_leader && !leader_is_starting(node)) { /* it must not end a leader that leads already */
+        recovery_turn_away(notes_of(node), note, node->order.epoch, node->replica.applied_seq);
+    }
 }
 
 /* ---- all nodes ---- */
 
 bool group_admits(struct node *node, const struct recovery_note *note)
 {
-    struct recovery *notes = notes_of(node);
-    bool is_unconfirmed = notes->unconfirmed_seq > 0;
-    bool has_updates = notes->group != 0 && node->replica.applied_seq > 0;
+    if (note->type == NOTE_ECHO || !is_other_group(node, note->group)) {
+        return true;
+    }
+    if (has_updates(node)) {
+        keep_apart(node, note);
+        return false;
+    }
+    return node->starts_leading ? empty_leader_admits(node, note) : empty_follower_admits(node, note);
+}
 
-    if (note->type == NOTE_ECHO) {
+bool group_admits_update(struct node *node, const struct message *update)
+{
+    int64_t group = update->route.group;
+
+    if (!is_other_group(node, group)) {
         return true;
     }
-    if (note->group == notes->group) {
-        notes->unconfirmed_seq = 0;
+    if (!has_updates(node)) {
+        join(node, group);
         return true;
     }
-    if (note->type == NOTE_STRANGER) {
-        if (is_unconfirmed) {
-            on_turned_away(node, note);
-        }
-        return false;
+    if (group != node->stranger_group) {
+        node->stranger_group = group;
+        replica_log_loss(&node->replica, LOG_ERROR,
+                         STRING_OF(N_("%.*s has accepted writes for another group: this node ignores them, "
+                                      "and keeps its store"),
+                                   (int)update->sender_id.length, update->sender_id.bytes));
     }
-    if (note->unconfirmed_seq > 0 && has_updates) {
-        /* Of two unconfirmed leaders, one that is only starting must not end one that leads. */
-        if (!is_unconfirmed || node->order.leading) {
-            recovery_turn_away(notes, note, node->order.epoch, node->replica.applied_seq);
-        }
-        return false;
-    }
-    /* Such a peer turns this leader away when it gets its request or its announcement. */
-    bool is_of_another_group = note->group != 0 && note->type != NOTE_ASK && note->seq > 0;
-    return !(is_unconfirmed && is_of_another_group);
+    return false;
 }

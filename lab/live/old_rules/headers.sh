@@ -35,11 +35,34 @@ parte[34]-*/order.h)
     add_member order delay_ms 'uint64_t delay_ms'
     ;;
 parte3-sequencer/node.h)
-    add_declarations catch_up_lacks_commands
+    add_declarations catch_up_lacks_commands group_admits group_admits_command
+    ;;
+parte3-sequencer/sequencer_main.h)
+    add_declarations STATE_IDS
+    ;;
+parte3-sequencer/recovery/checkpoint.h)
+    sed -i '1i #include "common/base/recent.h"' "$file"
+    add_member checkpoint writes 'struct recent writes'
+    add_declarations checkpoint_add_earlier_ids checkpoint_free
+    ;;
+parte3-sequencer/recovery/sequencer_recovery.h)
+    add_declarations sequencer_recovery_recall sequencer_recovery_take_ids
+    ;;
+paxos/rules/outcomes.h)
+    add_member outcome is_missing 'bool is_missing'
+    ;;
+paxos/rules/sessions.h)
+    add_declarations sessions_has
     ;;
 parte4-leader/node.h)
     add_member node installed_seq 'int64_t installed_seq'
-    add_declarations group_open group_install group_admits
+    if ! grep -q 'enum phase' "$file"; then
+        sed -i "1i #pragma once\\n$(sed -n '/^enum phase {/,/^};/p' "$place" | tr '\n' ' ')" "$file"
+    fi
+    add_member node phase 'enum phase phase; int64_t stranger_group, refused_epoch, refused_seq'
+    add_declarations group_open group_install group_admits group_admits_update node_reset_order
+    add_declarations histories_agree histories_keep_store histories_ignore_newest_epoch histories_prefer_state
+    add_declarations leader_is_starting leader_reconnect leader_listen_again
     ;;
 parte4-leader/recovery/update_log.h)
     sed -i '1i #include "common/system/path.h"' "$file"

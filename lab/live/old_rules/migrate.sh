@@ -24,6 +24,10 @@ edit 's/\blog_id\b/log_text/g'
 edit 's/\b(leader_record_state\(struct node \*\w+)\)/\1, const struct recent *earlier)/
     s/\b(leader_record_state\(\w+)\)/\1, \&(struct recent){0})/'
 
+# Up to 2.0.0, these functions of Parte 4 were in leader.c, and a leader's phase was spread over several fields.
+edit 's/\bleader_keeps_log\b/histories_keep_store/g; s/\bleader_record_state\b/histories_record_state/g
+    s/\bleader_ignores_newest_epoch\b/histories_ignore_newest_epoch/g'
+
 case $place in
 *.h)
     sh "${0%/*}/headers.sh" "$file" "$place"
@@ -33,9 +37,24 @@ parte3-sequencer/sequencer_main.c)
     edit 's/\bhistory_(contradicts|find_unsafe)\((&[^,]*)\.history, [^,]*,/sequencer_recovery_\1(\2,/
         s/\b(sequencer_recovery_find_unsafe\(.*)->message_uuid\)/\1)/'
     ;;
+parte4-leader/leader.c)
+    if grep -q has_led "$file"; then
+        edit '1s/^/static _Bool has_led; static long long wanted_epoch, empty_epoch;\n/
+            s/\b\w+->(has_led|wanted_epoch|empty_epoch)\b/\1/g'
+        # This file has its own versions of functions in histories.c, whose other functions stay as weak symbols.
+        echo '#include "../node.h"' >"${file%/*}/recovery/histories.c"
+    fi
+    ;;
+parte4-leader/recovery/group.c)
+    # Up to 2.0.0, each note of a starting leader had the last number on its disk.
+    edit '1s/^/static long long unconfirmed_seq;\n/; s/\bnote->unconfirmed_seq\b/recovery_last_seq(note)/g
+        s/\b(notes|notes_of\(\w+\))->unconfirmed_seq\b/unconfirmed_seq/g'
+    ;;
 parte4-leader/recovery/catch_up.c)
     # In 1.12.0, the node had a flag that only this file used.
     edit '1s/^/static _Bool is_state_next;\n/; s/\b\w+->is_state_next\b/is_state_next/g'
+    # Up to 2.0.0, the function that replaced the log also made a starting leader listen again.
+    grep -q leader_listen_again "$file" || edit 's/\bhistories_record_state\((\w+)/leader_listen_again(\1), &/'
     ;;
 parte4-leader/recovery/update_log.c)
     # Up to 1.16.0, the log did not remember its folder, into which today's update_log_keep writes.
@@ -45,6 +64,7 @@ parte4-leader/recovery/update_log.c)
 parte4-leader/main.c)
     # Up to 1.16.0, event_clash took no reason.
     edit 's/\bevent_clash\([^,]*, \w+,$/& "rule",/'
+    edit 's/\b(\w+)->lead_at_ms = 0;/leader_reconnect(\1);/'
     ;;
 paxos/rules/sessions.c)
     # Up to 1.6.0, the table had no room for digests, so today's functions for them cannot work on it.

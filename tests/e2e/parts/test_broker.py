@@ -197,6 +197,25 @@ def test_durable_messages_and_acknowledged_writes_survive_a_killed_broker():
         parte4.check_order([leader] + followers, acknowledged[led])
 
 
+def long_a_write_survives_a_broker_that_is_killed_right_after_its_ok():
+    """Only the broker has these writes: their receivers start after its restart, and their senders are gone."""
+    broker = unusual_broker()
+    with Store("parte2", broker, MEMBERS="node1,node2") as multipub, Store("parte3", broker) as sequenced:
+        senders = multipub.start("node1"), sequenced.start("node1")
+        broker.sync_metadata()
+        written = {f"k{i}": i for i in range(20)}
+        for key, value in written.items():
+            assert [sender.set(key, value)["status"] for sender in senders] == ["ok", "ok"]
+        broker.kill()
+        for sender in senders:
+            sender.kill()
+
+        broker.restart()
+        sequenced.start("sequencer", "sequencer")
+        for receiver in multipub.start("node2"), sequenced.start("node2"):
+            wait_until(lambda: receiver.store() == written, receiver.screen)
+
+
 def test_a_paused_broker_answers_later():
     broker = unusual_broker()
     pid = int(broker.evaluate("list_to_integer(os:getpid())").strip("{ok, }\n"))

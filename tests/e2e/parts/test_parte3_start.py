@@ -2,6 +2,7 @@
 """Parte 3: nodes that start or reconnect while the sequencer or their peers are missing."""
 
 import concurrent.futures
+import contextlib
 import json
 import subprocess
 import sys
@@ -219,20 +220,92 @@ def test_a_node_gets_the_writes_from_before_and_after_the_loss_of_the_history():
         assert node.store() == {"before": 1, "after": 1}
 
 
-def test_the_sequencer_logs_that_it_has_reused_the_numbers_of_an_absent_node():
-    with Store("parte3", shared_broker()) as store:
-        sequencer, absent = store.start("sequencer", "sequencer"), store.start("node1")
-        for key in "abc":
-            absent.set(key, 1, wait=True)
-        absent.pause()
+def assert_exits_as_of_an_earlier_run(member):
+    assert member.process.wait(LIMIT) == 1
+    assert "has commands of an earlier run" in member.events("stop")[-1]["message"]
+
+
+def test_a_forgotten_node_exits_whether_it_is_ahead_of_the_new_run_or_level():
+    for old_keys in "abc", "x":
+        with Store("parte3", shared_broker()) as store:
+            sequencer, forgotten = store.start("sequencer", "sequencer"), store.start("node1")
+            for key in old_keys:
+                forgotten.set(key, "old", wait=True)
+            forgotten.pause()
+            lose_the_history(store, sequencer)
+            sequencer.restart()
+            node = store.start("node2")
+            assert node.set("x", "new", wait=True)["seq"] == 1
+
+            forgotten.resume()
+            assert_exits_as_of_an_earlier_run(forgotten)
+            forgotten.restart()
+            assert store.wait_until_equal([forgotten, node]) == {"x": "new"}
+
+
+def test_after_a_loss_of_the_history_a_late_node_continues_only_if_its_numbers_were_not_reused():
+    with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
+        sequencer, ahead = store.start("sequencer", "sequencer"), store.start("ahead")
+        present, level = (store.start(name, AMQP_URL=relay.url) for name in ("present", "level"))
+        ahead.set("a", 1, wait=True)
+        for node in present, level:
+            node.wait_for("deliver")
+        relay.cut()
+        level.pause()
+        ahead.set("b", 1, wait=True)
+        ahead.pause()
+        lose_the_history(store, sequencer)
+        with contextlib.closing(Stranger(store.broker)) as stranger:
+            for node in present, level:
+                stranger.channel.queue_delete(store.name(f"{node.name}_ordered"))
+        relay.restore()
+        sequencer.restart()
+        sequencer.wait_for("recover", where=message_has("present has reached 1"))
+        assert present.set("c", 1, wait=True)["seq"] == 2
+
+        ahead.resume()
+        assert_exits_as_of_an_earlier_run(ahead)
+        level.resume()
+        assert store.wait_until_equal([present, level]) == {"a": 1, "c": 1}
+
+
+def test_a_forgotten_sequencer_exits():
+    with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
+        forgotten = store.start("forgotten", "sequencer", AMQP_URL=relay.url)
+        node = store.start("node1")
+        node.set("x", "old", wait=True)
+        node.set("x", "old", wait=True)  # the sequencer has the first command's confirm by now
+        node.stop()
+        relay.cut()
+        sequencer = store.start("sequencer", "sequencer")
         lose_the_history(store, sequencer)
         sequencer.restart()
-        empty = store.start("node2")
-        assert empty.set("lost", 1, wait=True)["seq"] == 1
+        store.start("node2").set("x", "new", wait=True)
+        sequencer.stop()
+        relay.restore()
+        assert_exits_as_of_an_earlier_run(forgotten)
 
-        absent.resume()
-        sequencer.wait_for("recover", where=message_has("their numbers were in use"))
-        assert store.wait_until_equal([absent, empty]) == {"a": 1, "b": 1, "c": 1}
+
+def test_reads_do_not_push_out_the_id_of_a_write():
+    with Store("parte3", shared_broker()) as store:
+        sequencer = store.start("sequencer", "sequencer", LOG_LEVEL="info")
+        node = store.start("node1", LOG_LEVEL="info")
+        first = {"key": "x", "value": 1, "message_uuid": str(uuid.uuid4())}
+        node.set(**first, wait=True)
+        node.set("x", 2, wait=True)
+        overflow_the_history(node)
+        sequencer.restart()
+        sequencer.wait_for("recover", where=message_has("copied the store of node1"))
+
+        # The sequencer recognises the retry, and so does a node that has its checkpoint.
+        with contextlib.closing(Stranger(store.broker)) as stranger:
+            stranger.channel.confirm_delivery()
+            retry = json.dumps(first | {"command_type": "SET", "sender_id": "node1"})
+            stranger.publish("", store.name("kv3_to_sequencer"), retry)
+        assert node.get("x", wait=True) == 2
+        node.restart()
+        assert node.get("x") == 2
+        assert node.set(**first, wait=True)["seq"] == 1
 
 
 def test_a_command_that_the_history_lacks_gets_a_second_number_from_a_new_sequencer():

@@ -312,7 +312,7 @@ def long_a_new_leader_waits_for_a_large_state():
         wait_until(lambda: follower.get("x") == 1, "the next update")
 
 
-def test_a_new_leader_exits_if_a_late_peer_has_more_updates():
+def test_an_empty_leader_fetches_the_store_of_a_late_peer():
     with group() as store:
         leader, followers = start_all(store, 1)
         for i in range(5):
@@ -323,15 +323,12 @@ def test_a_new_leader_exits_if_a_late_peer_has_more_updates():
         followers[0].pause()
         second = store.start("leader2", "leader")
         followers[0].resume()
-        assert second.process.wait(LIMIT) == 1
-        assert "restart this node" in second.events("stop")[-1]["message"]
-
-        second.restart()
+        wait_until(lambda: len(second.store()) == 5, "the follower's store")
         assert second.set("x", 1)["seq"] == 6
         assert len(store.wait_until_equal([second] + followers)) == 6
 
 
-def test_a_follower_that_reconnects_stops_a_leader_that_lost_its_log():
+def test_a_follower_that_reconnects_stops_a_leader_that_has_reused_its_epoch():
     with group() as store, Relay(store.broker) as relay:
         leader = store.start("leader", "leader")
         follower = store.start("follower1", "follower", AMQP_URL=relay.url)
@@ -340,7 +337,8 @@ def test_a_follower_that_reconnects_stops_a_leader_that_lost_its_log():
 
         relay.cut()
         leader.kill()
-        shutil.rmtree(os.path.join(store.folder, "data-leader"))
+        run_sql(leader, "DELETE FROM updates")
+        run_sql(leader, "UPDATE counters SET value = 0 WHERE name = 'epoch'")
         leader.restart()
         relay.restore()
         assert leader.process.wait(LIMIT) == 1

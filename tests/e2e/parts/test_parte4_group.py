@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ordem import LIMIT
 from rabbitmq import shared_broker
-from replica_group import Store
+from replica_group import Store, message_has
 from tap import main
 
 OURS = {"a": 1, "b": 1}
@@ -55,7 +55,7 @@ def start_group(store):
 def assert_is_turned_away(stranger, folder):
     assert stranger.process.wait(LIMIT) == 1
     advice = stranger.events("stop")[-1]["message"]
-    assert f"{folder} has the log of another group" in advice and "start afresh" in advice, advice
+    assert f"{folder} has the log of another group" in advice and "set another DATA_DIR" in advice, advice
 
 
 def test_a_leader_with_another_groups_folder_exits_and_changes_nothing():
@@ -84,6 +84,48 @@ def test_a_late_follower_turns_a_leader_with_another_groups_folder_away():
         follower.resume()
         assert_is_turned_away(stranger, home)
         assert follower.store() == OURS
+
+
+def test_an_empty_leader_that_has_accepted_writes_exits_and_keeps_its_folder():
+    for restarts in 0, 1:  # in the follower's epoch, and in a higher one
+        with Store("parte4", shared_broker()) as store:
+            leader, follower = start_group(store)
+            leader.stop()
+            follower.pause()
+            stranger = store.start("stranger", "leader")
+            for _ in range(restarts):
+                stranger.restart()
+            for key in "xya":  # the last has the number that the follower expects
+                assert stranger.set(key, 2)["status"] == "ok"
+            follower.resume()
+
+            assert_is_turned_away(stranger, folder_of(stranger))
+            assert query(folder_of(stranger), "SELECT key FROM updates") == [("x",), ("y",), ("a",)]
+            follower.wait_for("recover", where=message_has("has accepted writes for another group"))
+            assert follower.store() == OURS
+            leader.restart()
+            assert leader.set("c", 1)["status"] == "ok"
+            assert store.wait_until_equal([leader, follower]) == OURS | {"c": 1}
+
+
+def test_an_old_copy_that_is_started_twice_fetches_the_later_updates():
+    with Store("parte4", shared_broker()) as store:
+        leader, follower = start_group(store)
+        leader.stop()
+        old = shutil.copytree(folder_of(leader), Path(store.folder, "old"))
+        leader.restart()
+        leader.set("c", 1)
+        store.wait_until_equal([leader, follower])
+        leader.stop()
+
+        follower.pause()
+        second = store.start("leader2", "leader", DATA_DIR=str(old))
+        second.restart()
+        follower.resume()
+        assert store.wait_until_equal([second, follower]) == OURS | {
+            "c": 1
+        }, "the follower has lost an update"
+        assert second.set("d", 1)["seq"] == 4
 
 
 def test_a_group_without_updates_accepts_any_log():
@@ -115,7 +157,7 @@ def test_a_log_without_an_id_adopts_the_groups_if_it_has_the_same_history():
             assert group_of(old) == group_of(folder_of(leader)) != [(0,)]
 
 
-def test_a_shorter_log_without_an_id_does_not_win_by_its_epoch():
+def test_a_shorter_log_without_an_id_fetches_the_rest_despite_its_epoch():
     with Store("parte4", shared_broker()) as store:
         leader, follower = start_group(store)
         leader.stop()
@@ -127,8 +169,8 @@ def test_a_shorter_log_without_an_id_does_not_win_by_its_epoch():
         store.wait_until_equal([leader, follower])
         leader.stop()
 
-        assert_is_turned_away(store.start("leader2", "leader", ready=False, DATA_DIR=str(old)), old)
-        assert follower.get("c") == 1
+        second = store.start("leader2", "leader", DATA_DIR=str(old))
+        assert store.wait_until_equal([second, follower]) == OURS | {"c": 1}
 
 
 def test_a_replaced_log_is_kept_in_a_folder_that_a_leader_can_open():

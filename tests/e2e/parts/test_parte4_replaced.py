@@ -3,10 +3,12 @@
 
 import concurrent.futures
 import contextlib
+import shutil
+import sqlite3
 import subprocess
 import sys
 
-from ordem import LIMIT, program
+from ordem import LIMIT, program, wait_until
 from ports import reserved_port
 from rabbitmq import shared_broker
 from replica_group import RefusedByTransport, Relay, Store, message_has
@@ -22,6 +24,14 @@ def start_with_writes(store, keys, restarts=0, **settings):
         leader.set(key, "old")
     store.wait_until_equal([leader, follower])
     return leader, follower
+
+
+def start_without_updates(store, leader):
+    """Starts a second leader that has the group's id, but neither an update nor an epoch."""
+    folder = shutil.copytree(f"{store.folder}/data-{leader.name}", f"{store.folder}/data-leader2")
+    with contextlib.closing(sqlite3.connect(f"{folder}/updates.db")) as log:
+        log.executescript("DELETE FROM updates; UPDATE counters SET value = 0 WHERE name = 'epoch'")
+    return store.start("leader2", "leader")
 
 
 def wait_for_loss(node, numbers):
@@ -57,7 +67,7 @@ def test_a_late_follower_keeps_no_mix_of_two_leaders_with_one_epoch():
         relay.cut()
         leader.kill()
 
-        second = store.start("leader2", "leader")
+        second = start_without_updates(store, leader)
         assert [second.set(key, "new")["epoch"] for key in "acd"] == [1, 1, 1]
         relay.restore()
         wait_for_loss(follower, "numbers 1 to 2")
@@ -69,7 +79,7 @@ def test_a_leader_that_steps_down_for_a_dead_one_exits_and_leads_after_a_restart
         leader, follower = start_with_writes(store, "ab", restarts=1)
         follower.pause()
         leader.kill()
-        second = store.start("leader2", "leader")
+        second = start_without_updates(store, leader)
         second.set("c", "new")
 
         follower.resume()
@@ -132,7 +142,7 @@ def test_an_empty_store_of_a_newer_epoch_does_not_erase_the_log():
         assert "leading without it" not in leader.screen()
 
 
-def test_a_leader_that_steps_down_for_an_empty_one_keeps_its_log():
+def test_a_leader_that_sleeps_while_an_empty_one_starts_keeps_its_log():
     with Store("parte4", shared_broker()) as store:
         leader = store.start("leader", "leader")
         leader.set("a", "old")
@@ -141,7 +151,7 @@ def test_a_leader_that_steps_down_for_an_empty_one_keeps_its_log():
         in_wrong_folder.restart()
         in_wrong_folder.restart()  # its epoch is higher than one that would break a tie
         leader.resume()
-        leader.wait_for("recover", where=message_has("keeping this node's log"))
+        wait_until(lambda: in_wrong_folder.store() == {"a": "old"}, "the first leader's store")
 
         in_wrong_folder.stop()
         leader.restart()

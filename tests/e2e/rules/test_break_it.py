@@ -147,7 +147,7 @@ def long_each_mechanism_of_recovery_is_needed():
 LEADER_BUGS = [
     (
         "parte4-leader/recovery/catch_up.c",
-        ("else if (order_install(", "else if (!node->starts_leading && order_install("),
+        ("if (order_install(", "if (!node->starts_leading && order_install("),
         "a_leader_with_an_empty_folder",
         "no follower sent its state to the new leader",
     ),
@@ -159,9 +159,9 @@ LEADER_BUGS = [
     ),
     (
         "parte4-leader/recovery/catch_up.c",
-        ("if (leader_keeps_log(node, note))", "if (false)"),
-        "does_not_erase_the_log",
-        "the leader has lost its log",
+        ("if (histories_keep_store(node, note))", "if (false)"),
+        "an_old_copy_that_is_started_twice",
+        "the follower has lost an update",
     ),
 ]
 

@@ -86,7 +86,11 @@ BUGS_AT_LIMITS = {
             "recent_add(&sequencer->ordered, message->message_uuid,",
         ],
         "keeps no checkpoint": ["send_checkpoint(process, note);", ""],
-        "numbers a waiting command from 1": ["learn_from_node(process, sender, seq);", ""],
+        "numbers a waiting command from 1": [
+            "learn_from_node(process, command->sender_id, command->route.group, command->route.after);",
+            "",
+        ],
+        "admits a node of an earlier run": ["if (group == 0 || group == *own)", "if (1)"],
     },
     PARTE4: {
         "mixes two histories": ["leader_settle_dispute(node, note);", ""],

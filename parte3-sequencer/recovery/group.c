@@ -1,0 +1,53 @@
+/* A sequencer that starts at an empty broker counts from 1 again. A node from an earlier run would take the
+ * new numbers for its own: it would discard commands as duplicates, or replace the new store by its old one.
+ *
+ * So each numbering has a random *group id*, which travels with each note and each command. A node that has
+ * commands ignores all other groups. It exits when the sequencer announces another one.
+ *
+ * A sequencer that has learned the last number n from the nodes continues with the id g + n, where g is
+ * theirs. A node that returns late can thus tell whether the new numbering has reused any of its numbers. */
+#include "../node.h"
+
+/* True if the numbering `group`, which has reached `seq`, continues after all commands of this node. */
+static bool continues_own(const struct node *node, int64_t group, int64_t seq)
+{
+    int64_t last_common_seq = group - node->replica.links.recovery.group;
+
+    return node->seen_seq <= last_common_seq && last_common_seq <= seq;
+}
+
+/* Joins the sequencer's group, unless this node would then have other commands under the same numbers. */
+static bool follow_sequencer(struct node *node, int64_t group, int64_t seq)
+{
+    int64_t *own = &node->replica.links.recovery.group;
+
+    if (group == 0 || group == *own) { /* a short sequencer has no id, nor has one that numbered nothing */
+        return true;
+    }
+    if (*own == 0 || node->seen_seq == 0 || continues_own(node, group, seq)) {
+        *own = group;
+    }
+    return *own == group;
+}
+
+bool group_admits_command(struct node *node, const struct message *command)
+{
+    return follow_sequencer(node, command->route.group, command->seq);
+}
+
+bool group_admits(struct node *node, const struct recovery_note *note)
+{
+    int64_t *own = &node->replica.links.recovery.group;
+    struct error error;
+
+    if (note->type == NOTE_LEADER && !follow_sequencer(node, note->group, note->seq)) {
+        error_set(&error, ERROR_NETWORK,
+                  "this node has commands of an earlier run, and the sequencer has given their numbers to "
+                  "others: restart this node to join the new run, without its old store");
+        shell_die(&node->replica.shell, &error);
+    }
+    if (note->type == NOTE_STATE && *own == 0) {
+        *own = note->group;
+    }
+    return recovery_may_share_group(&node->replica.links.recovery, note->group);
+}
