@@ -168,6 +168,17 @@ def plug_in(machine, name, address, metric):
     )
 
 
+def test_each_node_says_which_nodes_it_hears():
+    with Machine() as machine:
+        plug_in(machine, "wifi", "192.0.2.10", 600)
+        closed, opened = machine.start("build/parte1"), machine.start("BIND_HOST=0.0.0.0 build/parte1")
+        assert (
+            "only the nodes of this computer that run without BIND_HOST"
+            in wait_for(closed, "ready")["message"]
+        )
+        assert "of wifi, but none that runs without BIND_HOST" in wait_for(opened, "ready")["message"]
+
+
 def test_a_node_follows_the_route_to_another_interface_and_leaves_the_old_one():
     with Machine() as machine:
         plug_in(machine, "wifi", "192.0.2.10", 600)
