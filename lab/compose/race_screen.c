@@ -126,7 +126,7 @@ static void add_winner(struct column *column, const struct screen *screen,
     const char *value = tracker_winner(screen->tracker, replica);
 
     column_add(column, STYLE_STRONG,
-               text_of(value != NULL ? STRING_OF(_("k1 is %s"), value) : _("k1 is unchanged")));
+               text_of(value != NULL ? STRING_OF(_("demo1 is %s"), value) : _("demo1 is unchanged")));
 }
 
 static void add_posts(struct column *column, const struct screen *screen,
@@ -197,7 +197,7 @@ static void print_heading_of_race(const struct screen *screen)
         buffer_add_char(&heading, ' ');
         captions_add_cause(&heading, screen->group->plan, screen->history, sets[WRITE_FIRST].key, last, ' ');
     } else {
-        buffer_add_string(&heading, _("Two clients write k1 = A and k1 = B."));
+        buffer_add_string(&heading, _("Two clients write demo1 = A and demo1 = B."));
     }
     page_print_sentence(&screen->page, STYLE_PLAIN, buffer_string(&heading));
     buffer_free(&heading);
@@ -232,7 +232,7 @@ static void print_heading_of_third_write(const struct screen *screen)
     } else if (group->new_leader != NULL) {
         buffer_add_format(&heading,
                           _("Then a partition isolates the leader, %s, until a majority elects %s "
-                            "(failover). A client writes k2 = C."),
+                            "(failover). A client writes demo2 = C."),
                           group->old_leader, group->new_leader);
     } else {
         buffer_add_format(&heading, _("Then a partition isolates the leader, %s."), group->old_leader);

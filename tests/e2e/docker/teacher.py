@@ -42,8 +42,8 @@ class Teacher:
         comment(self.up.text())
 
     def up_ends_with_demo(self, line):
-        """In parts 1 and 2, k1 diverges, and a node loses the write of k2 or gets it late."""
-        verdicts = r"✗ .* k1: .*\nguide-1 +\|   […✓] .* k2.*" if self.diverges else r"✓ .* k[12]"
+        """In parts 1 and 2, demo1 diverges, and a node loses the write of demo2 or gets it late."""
+        verdicts = r"✗ .* demo1: .*\nguide-1 +\|   […✓] .* demo2.*" if self.diverges else r"✓ .* demo[12]"
         self.check(f"after {line}, up ends with its verdicts", self.sees(self.up, verdicts + r"\Z"), self.up)
         comment(self.up.text())
 

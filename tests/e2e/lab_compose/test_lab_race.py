@@ -38,7 +38,7 @@ def check_as_first(screen, first):
 
 def check_against_stores(screen, stores):
     """The screen is made from logs. It must show what the nodes answer."""
-    assert screen.winners == [store["k1"] for store in stores], screen
+    assert screen.winners == [store["demo1"] for store in stores], screen
 
 
 # Tier: edit
@@ -59,7 +59,7 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
 
         stores = [{key: value for _, key, value in node.delivered()} for node in group.nodes]
         check_against_stores(screen, stores)
-        assert [store.get("k2") for store in stores] == ["C", "C", None]
+        assert [store.get("demo2") for store in stores] == ["C", "C", None]
         assert "<html" in (group.folder.path / "report/report.html").read_text()
 
 
@@ -217,7 +217,7 @@ def test_the_nodes_of_parte4_agree_and_a_follower_refuses_a_write():
     with Folder() as folder, Store("parte4", shared_broker(), **folder.settings) as store:
         nodes = [store.start(name, name.rstrip("12")) for name in names]
         screen = folder.race("parte4", names, addresses_of(nodes))
-        assert screen.shows_lesson("parte4") and all("k2" not in node.store() for node in nodes), screen
+        assert screen.shows_lesson("parte4") and all("demo2" not in node.store() for node in nodes), screen
         check_against_stores(screen, [node.store() for node in nodes])
 
         stop_all(nodes)
@@ -456,7 +456,7 @@ def test_make_in_a_parts_folder_builds_its_program():
 
 
 def test_the_original_proposer_needs_no_role():
-    with Cluster(proposers=1, acceptors=1) as cluster:
+    with Cluster(proposers=1, acceptors=1, learners=1) as cluster:
         proposer = cluster.proposers[0]
         settings = {"NODE_ID": "1", "PORT": str(proposer.port), "DATA_DIR": proposer.folder}
         proposer.process = subprocess.Popen(

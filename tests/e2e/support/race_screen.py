@@ -4,11 +4,11 @@ import re
 
 # What only this part's demo shows.
 POINTS = {
-    "parte1": r"lost k2 = C ✗ node3 never gets the write",
-    "parte2": r"lost k2 = C deliver k2 = C ✓ the packet is sent again",
-    "parte3": r"One publisher.* delays #\d+ on purpose, so node3 holds (#\d+) back.* hold \1 k1 = B",
+    "parte1": r"lost demo2 = C ✗ node3 never gets the write",
+    "parte2": r"lost demo2 = C deliver demo2 = C ✓ the packet is sent again",
+    "parte3": r"One publisher.* delays #\d+ on purpose, so node3 holds (#\d+) back.* hold \1 demo1 = B",
     "parte4": r"– follower2 refuses",
-    "paxos": r"isolates the leader, (proposer-\d), until a majority elects (?!\1).* k2 = C ✓ a new leader",
+    "paxos": r"isolates the leader, (proposer-\d), until a majority elects (?!\1).* demo2 = C ✓ a new leader",
     "parte5": r"server\d \(primary\).*( store post [AB]){6} ✓ .* compose kill server\d",
 }
 
@@ -20,7 +20,7 @@ class RaceScreen:
         self.status = status
         self.text = text
         self.words = " ".join(text.split())
-        self.winners = re.findall(r"k1 (?:is|vale) ([AB])\b", text)  # for each replica
+        self.winners = re.findall(r"demo1 (?:is|vale) ([AB])\b", text)  # for each replica
         verdicts = re.search(r"^Verdicts:(.*\n(?:  .*\n)*)", text, re.M)
         signs = re.findall(r"([✓✗?]) (.*?)(?=  |\n)", verdicts[1]) if verdicts else []
         self.verdicts = {title: sign for sign, title in signs}
