@@ -10,7 +10,7 @@
 #include <sys/param.h> /* MAX, MIN */
 
 #define SECOND        (1000 * MS)
-#define PATIENT_SHARE 4 /* one in this many runs waits all of TAKEOVER_SECONDS */
+#define PATIENT_SHARE 8 /* one in this many runs waits all of TAKEOVER_SECONDS */
 
 static struct takeover {
     unsigned dead;                      /* or NO_PROCESS */
@@ -146,7 +146,7 @@ static bool accepts_any_node(void)
  * find a node that takes over although the group has a leader. */
 void takeover_await_leader(void)
 {
-    static const unsigned early_seconds[] = {3, 8};
+    static const unsigned early_seconds[] = {1, 3, 7};
     const uint64_t start_us = mailbox->now_us;
     const bool is_patient = random_mix(world.run->seed, LAST_SET) % PATIENT_SHARE == 0;
 

@@ -6,6 +6,7 @@ whose first line begins with "After the model" applies to the result of that tas
 
 import json
 import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -15,7 +16,7 @@ from clone import file_clone, try_in_clone
 from diagrams import check_diagrams
 from ordem import ROOT, lab, scratch_folder, wait_until
 from rabbitmq import shared_broker
-from short_group import compile_short, head_of
+from short_group import Group, compile_short, head_of
 from short_tasks import TASKS, Terminals
 from tap import main
 
@@ -239,6 +240,27 @@ def long_a_program_that_passes_a_project_gets_its_guarantees_on_real_processes()
             _, out, err = lab(*run, "--short", *options.split(), AMQP_URL=shared_broker().url)
         verdicts = json.loads(out)["verdicts"]
         assert all(verdicts[name]["outcome"] == "holds" for name in gained), (patch.name, out + err)
+
+
+def long_the_model_of_the_takeover_survives_a_death_but_not_a_pause():
+    names = "leader", "follower1", "follower2"
+    for fault in signal.SIGKILL, signal.SIGSTOP:
+        with scratch_folder() as folder, Group("parte4") as group:
+            built = compile_short("parte4", Path(folder), lambda _: patched(model_of("parte4", "takeover")))
+            settings = {"MEMBERS": ",".join(names), "LAG_MS": "50"}
+            first, second = (group.add(name, [built], **settings) for name in names[1:])
+            leader = group.add("leader", [built, "leader"], **settings)
+            leader.type("SET x 0")
+            first.wait_for_events("deliver")
+
+            leader.process.send_signal(fault)
+            first.wait_for_events("elect")
+            first.type("SET x 1")
+            second.wait_for_text('deliver #2 SET x="1"')
+            if fault == signal.SIGSTOP:
+                leader.type("SET x 2")
+                leader.process.send_signal(signal.SIGCONT)
+                leader.wait_for_text('deliver #2 SET x="2"')
 
 
 if __name__ == "__main__":
