@@ -44,7 +44,8 @@ def copy_rules(commit, part, folder):
     rules = Path(folder, "Ana's rules")
     rules.mkdir()
     archive = git("archive", f"{commit}:{FOLDERS[part]}")
-    subprocess.run(["tar", "-x", "--wildcards", "*.[ch]"], input=archive, cwd=rules, check=True)
+    flat = "--transform=s,^recovery/,,"  # a scene's folder has no subfolders
+    subprocess.run(["tar", "-x", flat, "--wildcards", "*.[ch]"], input=archive, cwd=rules, check=True)
     return rules
 
 
@@ -127,6 +128,11 @@ def long_edited_processes_of_versions_1_10_and_1_12_play():
 def long_edited_files_of_parte4_of_version_1_16_play():
     for names in ["leader.c"], ["catch_up.c", "main.c"]:
         check_edited("ca4bffcf", "parte4", *names, AMQP_URL=shared_broker().url)
+
+
+def long_edited_recovery_files_of_version_2_0_play():
+    for names in ["leader.c"], ["catch_up.c", "group.c", "main.c"]:
+        check_edited("2821ba57", "parte4", *names, AMQP_URL=shared_broker().url)
 
 
 def long_an_edited_log_of_version_1_16_is_copied_into_the_leaders_folder():
