@@ -8,11 +8,15 @@ To add a system, write a class with the methods of `Group`, and add its rows to 
 import contextlib
 import shutil
 import sys
+import uuid
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Callable, Protocol
 
+from chat import Chat
+from chat_process import Process
+from chat_volume import SharedChat
 from ordem import wait_until
 from paxos import Cluster
 from rabbitmq import shared_broker
@@ -128,6 +132,96 @@ class Paxos:
         return "".join(member.screen() for member in self.cluster.all())
 
 
+class ChatServer:
+    """The member is server1, which leads whenever it can. A key is a channel."""
+
+    def __init__(self, stack: contextlib.ExitStack) -> None:
+        self.open(stack, Chat(ACCOUNTS="passwords", JWT_SECRET="a secret that has more than 32 bytes"))
+        self.folder = Path(self.chat.folder, "data-server1")
+
+    def open(self, stack: contextlib.ExitStack, chat: Chat) -> None:
+        self.chat = stack.enter_context(chat)
+        self.client = stack.enter_context(chat.client(5000))
+        self.ask("register", user="ana", password="a good password")
+        self.token = self.ask("login", user="ana", password="a good password")["token"]
+
+    def ask(self, service: str, **data: str) -> dict:
+        """Repeats the request while the chat waits for a server."""
+
+        def answer() -> dict | None:
+            answer = self.client.ask(service, request_id=request_id, **data)
+            return answer if answer.get("status") != "erro" else None
+
+        request_id = str(uuid.uuid4())
+        return wait_until(answer, self.screens)
+
+    def member(self) -> Process:
+        return self.chat.servers[1]
+
+    def has_exited(self) -> bool:
+        return self.member().process.poll() is not None
+
+    def start(self, **settings: str) -> None:
+        self.chat.launch_server(1, SERVER_PORT=str(self.chat.ports[0]), **settings)
+        wait_until(lambda: self.member().events("ready") or self.has_exited(), self.screens)
+
+    def stop(self) -> None:
+        self.member().kill()
+
+    @contextlib.contextmanager
+    def peer_away(self):
+        self.chat.servers[2].stop()
+        yield
+        self.chat.start_server(2)
+
+    def write(self, key: str) -> None:
+        self.ask("channel", channel=key, token=self.token)
+
+    def keys(self) -> set[str]:
+        self.ask("subscribe", channel="first", token=self.token)  # without a primary, a read may be stale
+        return set(self.ask("channels", token=self.token)["channels"])
+
+    def keys_at_member(self) -> set[str]:
+        wait_until(self.member().leads, self.screens)
+        return self.keys()
+
+    def screens(self) -> str:
+        return "".join(self.member().screen)
+
+
+class ChatServerOnVolume(ChatServer):
+    """The member's own folder has only the id of the volume. test_parte5_ha.py loses the volume itself."""
+
+    def __init__(self, stack: contextlib.ExitStack) -> None:
+        self.open(stack, SharedChat(2, ACCOUNTS="passwords", LEASE_MS="1500"))
+        self.folder = Path(self.chat.folder, "data/volume-ids")
+
+    def start(self, **settings: str) -> None:
+        self.chat.start_server(1, ready=False, **settings)
+        wait_until(lambda: self.member().events("elect") or self.has_exited(), self.screens)
+        if self.chat.alive() == ["server1"]:  # it reads the chat only when it takes over
+            wait_until(lambda: self.member().leads() or self.has_exited(), self.screens)
+
+    def stop(self) -> None:
+        self.member().process.terminate()  # it releases the lease
+        self.member().process.wait()
+
+
+class ChatReference(ChatServer):
+    def __init__(self, stack: contextlib.ExitStack) -> None:
+        super().__init__(stack)
+        self.folder = Path(self.chat.folder, "data-reference")
+
+    def member(self) -> Process:
+        return self.chat.reference
+
+    def start(self, **settings: str) -> None:
+        self.chat.reference = self.chat.start("reference", **settings).ready()
+
+    def keys_at_member(self) -> set[str]:
+        return self.keys()
+
+
 @dataclass(frozen=True)
 class Slip:
     member: str
@@ -138,6 +232,9 @@ class Slip:
 MEMBERS: dict[str, Callable[[contextlib.ExitStack], Group]] = {
     "parte4 leader": Parte4,
     **{f"paxos {role}": partial(Paxos, role) for role in ("acceptor", "learner", "proposer", "store")},
+    "chat server": ChatServer,
+    "chat volume": ChatServerOnVolume,
+    "chat reference": ChatReference,
 }
 
 SLIPS = [
@@ -160,6 +257,18 @@ SLIPS = [
     Slip("paxos store", OLD),
     Slip("paxos store", "DATA_DIR"),
     Slip("paxos store", "LEARNERS"),
+    Slip("chat server", LOST),  # test_parte5_slips.py also leaves a post at only one other server
+    Slip("chat server", OLD),  # a majority still has each write; otherwise the copy must lack epoch.json
+    Slip("chat server", "DATA_DIR"),
+    Slip("chat server", "SERVERS", "SERVERS is not set"),
+    Slip("chat server", "ACCOUNTS", "with ACCOUNTS=passwords"),
+    Slip("chat volume", LOST),
+    Slip("chat volume", OLD),
+    Slip("chat volume", "ACCOUNTS", "with ACCOUNTS=passwords"),
+    Slip("chat volume", "COORDINATION", "with COORDINATION=lease"),
+    Slip("chat reference", LOST),
+    Slip("chat reference", OLD),
+    Slip("chat reference", "SERVERS"),
 ]
 
 
@@ -231,6 +340,18 @@ def test_no_slip_at_a_proposer_of_paxos_loses_a_write() -> None:
 
 def test_no_slip_at_a_store_of_paxos_loses_a_write() -> None:
     check_all("paxos store")
+
+
+def test_no_slip_at_a_server_of_the_chat_loses_a_write() -> None:
+    check_all("chat server")
+
+
+def long_no_slip_at_a_server_on_the_chats_volume_loses_a_write() -> None:
+    check_all("chat volume")
+
+
+def long_no_slip_at_the_reference_server_of_the_chat_loses_a_write() -> None:
+    check_all("chat reference")
 
 
 if __name__ == "__main__":
