@@ -1,8 +1,7 @@
 #include "lab/live/recording.h"
 
 #include "lab/diagram/diagram.h"
-
-#include <sodium.h>
+#include "lab/html/page_policy.h"
 
 extern const char live_page_html[], live_page_style[], live_page_script[]; /* page/page.S */
 
@@ -80,17 +79,6 @@ static void add_frames(const struct recording *recording, struct buffer *out)
     buffer_add_string(out, "]</script>\n");
 }
 
-/* Appends the hash by which the Content-Security-Policy allows this style or script, and no other. */
-static void add_hash(struct buffer *out, const char *text)
-{
-    unsigned char hash[crypto_hash_sha256_BYTES];
-    char base64[sodium_base64_ENCODED_LEN(sizeof hash, sodium_base64_VARIANT_ORIGINAL)];
-
-    crypto_hash_sha256(hash, (const unsigned char *)text, strlen(text));
-    sodium_bin2base64(base64, sizeof base64, hash, sizeof hash, sodium_base64_VARIANT_ORIGINAL);
-    buffer_add_format(out, "'sha256-%s'", base64);
-}
-
 void recording_write_page(const struct recording *recording, struct buffer *out)
 {
     struct buffer style = {0};
@@ -98,11 +86,9 @@ void recording_write_page(const struct recording *recording, struct buffer *out)
     diagram_add_style(&style);
     buffer_add_string(&style, live_page_style);
     buffer_add_string(out, "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
-                           "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "
-                           "base-uri 'none'; img-src data:; connect-src 'self'; style-src ");
-    add_hash(out, buffer_string(&style));
-    buffer_add_string(out, "; " DIAGRAM_POLICY "; script-src ");
-    add_hash(out, live_page_script);
+                           "<meta http-equiv=\"Content-Security-Policy\" content=\"");
+    page_policy_add(out, buffer_string(&style), live_page_script);
+    buffer_add_string(out, "; base-uri 'none'; img-src data:; connect-src 'self'");
     buffer_add_format(out, "\">\n<style>%s</style>\n%s", buffer_string(&style), live_page_html);
     buffer_free(&style);
     if (recording != NULL) {
