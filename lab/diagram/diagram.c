@@ -170,6 +170,11 @@ void diagram_set_margin(struct diagram *diagram, const char *text)
     text_make_printable(diagram->margin);
 }
 
+size_t diagram_count_events(const struct diagram *diagram)
+{
+    return diagram->event_count;
+}
+
 void diagram_cite(struct diagram *diagram)
 {
     if (diagram->event_count > 0) {

@@ -81,6 +81,23 @@ void diagram_cite(struct diagram *diagram);
  * All diagrams of a page take the heads of their arrows from the first, so that one must not be hidden. */
 void diagram_write_html(const struct diagram *diagram, const char *title, struct buffer *out);
 
+/* A row that stays empty, so that a script can fill it with a number and a label. */
+struct diagram_slot {
+    size_t event; /* the first event of that row; see diagram_count_events */
+
+    /* The results. */
+    char id[32];        /* of the row's element; empty if the picture omits that row */
+    const char *colour; /* a class of the style sheet; static */
+    bool is_cited;
+};
+
+/* The number of events so far, and thus the index of the next one. */
+size_t diagram_count_events(const struct diagram *diagram);
+
+/* As diagram_write_html. The slots must be in the order of their events. */
+void diagram_write_with_slots(const struct diagram *diagram, const char *title, struct diagram_slot *slots,
+                              size_t slot_count, struct buffer *out);
+
 /* Appends the CSS that a page needs once for all its diagrams. They also use `style` attributes, which the
  * page's Content-Security-Policy must allow with DIAGRAM_POLICY. */
 void diagram_add_style(struct buffer *out);

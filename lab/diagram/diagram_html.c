@@ -11,6 +11,7 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define LABEL_COLUMNS 56
@@ -50,6 +51,9 @@ struct drawing {
     size_t note_count;
     const char *step;    /* the latest text in the margin, unless the legend has it */
     struct buffer proof; /* the steps that are cited */
+
+    struct diagram_slot *slots;
+    size_t slot_count, next_slot;
 };
 
 static void add_text(struct buffer *out, const char *text)
@@ -428,9 +432,22 @@ static void cite_step(struct drawing *drawing)
     }
 }
 
+/* The slot of the row that begins with this event, or NULL. Call it for the rows in their order. */
+static struct diagram_slot *find_slot(struct drawing *drawing, size_t first)
+{
+    for (; drawing->next_slot < drawing->slot_count; drawing->next_slot++) {
+        struct diagram_slot *slot = &drawing->slots[drawing->next_slot];
+        if (slot->event >= first) {
+            return slot->event == first ? slot : NULL;
+        }
+    }
+    return NULL;
+}
+
 static void draw_row(struct drawing *drawing, size_t first, size_t end)
 {
     const struct layout_event *placed = &drawing->layout.events[first];
+    struct diagram_slot *slot = find_slot(drawing, first);
     struct buffer brief = {0};
     struct buffer whole = {0};
     bool is_cited = false;
@@ -452,12 +469,19 @@ static void draw_row(struct drawing *drawing, size_t first, size_t end)
     if (is_cited) {
         cite_step(drawing);
     }
-    buffer_add_format(drawing->out, "<div class=\"event%s%s\" style=\"grid-row:%zu\"><b class=\"number\">",
+    buffer_add_format(drawing->out, "<div class=\"event%s%s\" style=\"grid-row:%zu\"",
                       is_cited ? " cited" : "", placed->event.process == DIAGRAM_ALL ? " remark" : "",
                       placed->row);
-    add_text(drawing->out, placed->event.margin);
-    buffer_add_string(drawing->out, "</b>");
-    write_label(drawing, &brief, &whole);
+    if (slot != NULL) {
+        *slot = (struct diagram_slot){first, .colour = colour_of(drawing, first), .is_cited = is_cited};
+        snprintf(slot->id, sizeof slot->id, "slot-%zu", first);
+        buffer_add_format(drawing->out, " id=\"%s\">", slot->id);
+    } else {
+        buffer_add_string(drawing->out, "><b class=\"number\">");
+        add_text(drawing->out, placed->event.margin);
+        buffer_add_string(drawing->out, "</b>");
+        write_label(drawing, &brief, &whole);
+    }
     buffer_add_string(drawing->out, "</div>\n");
     buffer_free(&brief);
     buffer_free(&whole);
@@ -538,9 +562,10 @@ static void draw_legend(struct drawing *drawing)
     buffer_add_string(drawing->out, "</ul>\n");
 }
 
-void diagram_write_html(const struct diagram *diagram, const char *title, struct buffer *out)
+void diagram_write_with_slots(const struct diagram *diagram, const char *title, struct diagram_slot *slots,
+                              size_t slot_count, struct buffer *out)
 {
-    struct drawing drawing = {.diagram = diagram, .out = out};
+    struct drawing drawing = {.diagram = diagram, .out = out, .slots = slots, .slot_count = slot_count};
     const struct layout *layout = &drawing.layout;
 
     layout_make(&drawing.layout, diagram);
@@ -560,6 +585,11 @@ void diagram_write_html(const struct diagram *diagram, const char *title, struct
     buffer_free(&drawing.notes);
     buffer_free(&drawing.proof);
     layout_free(&drawing.layout);
+}
+
+void diagram_write_html(const struct diagram *diagram, const char *title, struct buffer *out)
+{
+    diagram_write_with_slots(diagram, title, NULL, 0, out);
 }
 
 #define PAGE_STYLE                                                                                           \

@@ -536,12 +536,12 @@ static void add_step(struct teller *teller, const struct episode *episode)
         }
     }
     line.text = buffer_string(&text);
+    line.event = story_diagram_step(&teller->drawing, first, episode->end, episode->number, event);
     add_line(teller, buffer_string(&head), line);
     if (episode->ticks == 0) {
         add_details(teller, episode, STRING_OF("%*s", (int)head.length + 2, ""));
     }
     explain_early_timer(teller, episode);
-    story_diagram_step(&teller->drawing, first, episode->end, episode->number, event);
     buffer_free(&head);
     buffer_free(&text);
 }
@@ -608,13 +608,13 @@ static void add_omission(struct teller *teller, size_t from, size_t to, const ch
     size_t last = teller->episodes[to - 1].number;
     const char *range = first == last ? STRING_OF("%zu", first) : STRING_OF("%zu–%zu", first, last);
     int padding = first < 1000 ? 4 - (int)strcspn(range, "–") : 0; /* aligns `first` with the other numbers */
+    size_t event = story_diagram_omit(&teller->drawing, teller->episodes[from].first,
+                                      teller->episodes[to - 1].end, STRING_OF("%s: %s", range, text));
 
     add_line(teller, STRING_OF("%*s%s  ", padding, "", range),
              (struct story_line){LINE_OMISSION, text, keep(range),
                                  .first = index_of(teller, teller->episodes[from].first),
-                                 .end = index_of(teller, teller->episodes[to - 1].end)});
-    story_diagram_omit(&teller->drawing, teller->episodes[from].first, teller->episodes[to - 1].end,
-                       STRING_OF("%s: %s", range, text));
+                                 .end = index_of(teller, teller->episodes[to - 1].end), .event = event});
 }
 
 static void add_repetition(struct teller *teller, size_t at, size_t length, size_t round)

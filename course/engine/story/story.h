@@ -21,6 +21,7 @@ struct story_line {
     } kind;
     const char *text, *number, *time; /* they belong to symbols; the last two may be NULL */
     size_t first, end;                /* of a step or an omission: its entries in the journal */
+    size_t event;                     /* likewise: the event of the diagram with which its row begins */
 };
 
 /* Initialise it with zeros. */

@@ -78,8 +78,8 @@ static enum diagram_mark mark_of(const struct happening *step, size_t number)
     return step->move.kind == MOVE_START && number > 0 ? DIAGRAM_RESTART : DIAGRAM_EVENT;
 }
 
-void story_diagram_step(struct story_diagram *drawing, const struct happening *first,
-                        const struct happening *end, size_t number, const char *event)
+size_t story_diagram_step(struct story_diagram *drawing, const struct happening *first,
+                          const struct happening *end, size_t number, const char *event)
 {
     struct diagram *diagram = &drawing->story->diagram;
     const char *node = node_name(first->node);
@@ -87,6 +87,7 @@ void story_diagram_step(struct story_diagram *drawing, const struct happening *f
     if (is_arrival(first)) {
         arrow_of(drawing, &first->packet);
     }
+    size_t own_event = diagram_count_events(diagram);
     if (number > 0) {
         diagram_set_margin(diagram, STRING_OF("%zu", number));
     }
@@ -112,6 +113,7 @@ void story_diagram_step(struct story_diagram *drawing, const struct happening *f
             draw_arrival(drawing, at);
         }
     }
+    return own_event;
 }
 
 void story_diagram_loss(struct story_diagram *drawing, const struct happening *loss)
@@ -120,15 +122,17 @@ void story_diagram_loss(struct story_diagram *drawing, const struct happening *l
 }
 
 /* A message that was drawn must not seem to be under way, only because its arrival has no line. */
-void story_diagram_omit(struct story_diagram *drawing, const struct happening *first,
-                        const struct happening *end, const char *text)
+size_t story_diagram_omit(struct story_diagram *drawing, const struct happening *first,
+                          const struct happening *end, const char *text)
 {
     for (const struct happening *at = first; at < end; at++) {
         if (is_arrival(at) && drawing->arrows[at->packet.number] != NOT_DRAWN) {
             draw_arrival(drawing, at);
         }
     }
+    size_t own_event = diagram_count_events(&drawing->story->diagram);
     diagram_mark(&drawing->story->diagram, NULL, DIAGRAM_EVENT, text);
+    return own_event;
 }
 
 void story_diagram_end(struct story_diagram *drawing)

@@ -15,15 +15,16 @@ struct story_diagram {
 void story_diagram_begin(struct story_diagram *drawing, struct story *story, struct world *world,
                          int guarantee, size_t broken_at);
 
-/* Draws the step from `first` to before `end`. `number` is 0 for a first start. `event` is its text. */
-void story_diagram_step(struct story_diagram *drawing, const struct happening *first,
-                        const struct happening *end, size_t number, const char *event);
+/* Draws the step from `first` to before `end`. `number` is 0 for a first start. `event` is its text.
+ * Returns the event of the diagram with which the step's row begins. */
+size_t story_diagram_step(struct story_diagram *drawing, const struct happening *first,
+                          const struct happening *end, size_t number, const char *event);
 
 void story_diagram_loss(struct story_diagram *drawing, const struct happening *loss);
 
-/* Draws one remark in place of the steps from `first` to before `end`. */
-void story_diagram_omit(struct story_diagram *drawing, const struct happening *first,
-                        const struct happening *end, const char *text);
+/* Draws one remark in place of the steps from `first` to before `end`, and returns its event. */
+size_t story_diagram_omit(struct story_diagram *drawing, const struct happening *first,
+                          const struct happening *end, const char *text);
 
 void story_diagram_end(struct story_diagram *drawing);
 
