@@ -247,6 +247,7 @@ bool scene_run_act(struct scene_run *run, const struct cue *cue)
     case CUE_LULL:
         return take_lull(run, cue);
     default: /* CUE_CALM */
+        world->calm_delivers = cue->is_delivering;
         return end_calmly(run, cue->text);
     }
 }

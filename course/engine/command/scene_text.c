@@ -195,10 +195,16 @@ void exercise_scene_add_cut(struct buffer *out, unsigned side)
     add_nodes(out, side != 0 ? "  cut" : "  heal", side);
 }
 
-void exercise_scene_add_calm(struct buffer *out, unsigned minority)
+static void add_calm(struct buffer *out, const char *verb, unsigned minority)
 {
     add_caption(out, "step", text_of(_("From now on nothing fails, and time passes.")));
-    add_nodes(out, minority != 0 ? "  calm without" : "  calm", minority);
+    buffer_add_format(out, "  %s", verb);
+    add_nodes(out, minority != 0 ? " without" : "", minority);
+}
+
+void exercise_scene_add_delivering_calm(struct buffer *out, unsigned minority)
+{
+    add_calm(out, "calm delivering", minority);
 }
 
 /* Takes the ticks of a step one by one, because a scene has a line for each. */
@@ -236,7 +242,7 @@ void exercise_scene_add_steps(struct buffer *out, struct harness *harness, const
         buffer_add_text(out, buffer_text(&lines));
     }
     if (taken->ends_calmly && !world_has_stopped(&world)) {
-        exercise_scene_add_calm(out, world.stopped | world.cut_off);
+        add_calm(out, "calm", world.stopped | world.cut_off);
     }
     buffer_free(&caption);
     buffer_free(&lines);

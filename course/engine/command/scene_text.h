@@ -17,6 +17,8 @@ void exercise_scene_add_steps(struct buffer *out, struct harness *harness, const
 void exercise_scene_add_move(struct buffer *out, const struct world *world, const struct move *move);
 void exercise_scene_add_loss(struct buffer *out, const struct world *world, const struct packet *packet);
 void exercise_scene_add_cut(struct buffer *out, unsigned side);
-void exercise_scene_add_calm(struct buffer *out, unsigned minority);
+
+/* The calm ending of a run that a person plays: the messages that are under way arrive. */
+void exercise_scene_add_delivering_calm(struct buffer *out, unsigned minority);
 
 #endif

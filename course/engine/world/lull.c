@@ -25,7 +25,7 @@ static void schedule_old_messages(struct lull *lull, bool holds_messages)
     unsigned *late = lull->timetable.late;
 
     for (struct packet *packet = world->packets; packet < world->packets + world->packet_count; packet++) {
-        bool is_too_old = level->within_ms > 0 && packet->sent_ms + level->within_ms < world->clock_ms;
+        bool is_too_old = world_is_overdue(world, packet);
         bool is_late = holds_messages || has_bit(late[packet->from], packet->to);
         packet->due_ms = is_late || is_too_old || packet->was_delivered ? NEVER : world->clock_ms;
         if (is_late && level->is_fifo && !packet->was_delivered) {

@@ -770,7 +770,9 @@ void world_become_calm(struct world *world)
 {
     assert(!world->is_calm);
     for (size_t at = 0; at < world->packet_count;) {
-        if (world->level->loses || world->packets[at].was_delivered) {
+        const struct packet *packet = &world->packets[at];
+        bool is_lost = world->level->loses && (!world->calm_delivers || world_is_overdue(world, packet));
+        if (is_lost || packet->was_delivered) {
             drop_packet(world, at);
         } else {
             world->packets[at++].due_ms = world->clock_ms;

@@ -111,6 +111,7 @@ struct world {
         bool are_limited;
         unsigned nodes;
     } last_requests; /* likewise; with a limit, only these nodes get `finally`, and only in the first round */
+    bool calm_delivers; /* set it before the calm ending: a network that loses then keeps its messages */
     struct happening *journal;
     size_t journal_count, journal_capacity;
 
@@ -216,7 +217,8 @@ const struct packet *world_find_packet(const struct world *world, uint32_t numbe
 void world_lose(struct world *world, uint32_t number);
 void world_duplicate(struct world *world, uint32_t number);
 
-/* Ends the faults: a network that loses drops all messages, and all nodes get a common clock. See calm.h. */
+/* Ends the faults: a network that loses drops all messages (but see `calm_delivers`), and all nodes get a
+ * common clock. See calm.h. */
 void world_become_calm(struct world *world);
 
 /* For lull.c. Between these two calls all nodes have a common clock, and the steps that the world takes are

@@ -7,6 +7,12 @@
 /* The true time at the beginning of a run: noon of 1 January 2026, in UTC. */
 #define WORLD_EPOCH_MS INT64_C(1767268800000)
 
+/* True if the message is older than the level's bound on delays, and so can no longer arrive. */
+static inline bool world_is_overdue(const struct world *world, const struct packet *packet)
+{
+    return world->level->within_ms > 0 && packet->sent_ms + world->level->within_ms < world->clock_ms;
+}
+
 /* True in a lull and in the calm ending: see timetable.h. */
 static inline bool world_follows_timetable(const struct world *world)
 {

@@ -19,11 +19,10 @@ static void offer_deliveries(struct world *world)
     for (const struct packet *packet = world->packets; packet < world->packets + world->packet_count;
          packet++) {
         bool must_wait = level->is_fifo && !packet->was_delivered && has_bit(busy[packet->from], packet->to);
-        bool is_too_old = level->within_ms > 0 && packet->sent_ms + level->within_ms < world->clock_ms;
 
         /* A message that may be lost anyway needs no step in which it misses its receiver. */
         bool is_pointless = !world->nodes[packet->to].is_up && (level->loses || packet->was_delivered);
-        if (!must_wait && !is_too_old && !is_pointless) {
+        if (!must_wait && !world_is_overdue(world, packet) && !is_pointless) {
             offer(world, world_delivery(packet));
         }
         if (!packet->was_delivered) {

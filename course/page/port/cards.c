@@ -315,10 +315,10 @@ static void add_endings(struct dealer *dealer)
 {
     unsigned minority = find_minority(dealer);
 
-    exercise_scene_add_calm(&dealer->step, 0);
+    exercise_scene_add_delivering_calm(&dealer->step, 0);
     add_move(dealer, "calm", "");
     if (minority != 0) {
-        exercise_scene_add_calm(&dealer->step, minority);
+        exercise_scene_add_delivering_calm(&dealer->step, minority);
         add_move(dealer, "calmApart", "");
     }
 }

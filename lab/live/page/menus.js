@@ -129,7 +129,6 @@ function commandsOf(state, scenes) {
     hasEntries(name) && { label: say(word), action: `!open ${name}`, key };
   const command = (word, action, key) => ({ label: say(word), action, key });
   const holdOrFlow = state.hold ? "flow" : "hold";
-  const networkAction = state.exercise ? "calm" : holdOrFlow;
   return [
     menu("release", "r"),
     hasEntries("release") && command("all", "let all", "a"),
@@ -138,7 +137,7 @@ function commandsOf(state, scenes) {
     menu("killOrStart", "k"),
     menu("cutOrHeal", "x"),
     menu("time", "t"),
-    command(networkAction, networkAction, "h"),
+    state.exercise ? command("calm", "calm delivering", "h") : command(holdOrFlow, holdOrFlow, "h"),
     menu("ask", "q"),
     command("type", "!type", "/"),
     command("next_restart", "!restart", "0"),

@@ -179,8 +179,8 @@ static int read_cut(const struct scene *scene, struct text rest, struct cue *cue
     return 0;
 }
 
-/* calm [without NODE…] */
-static int read_calm(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
+/* [without NODE…] */
+static int read_without(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
 {
     struct text nodes = rest;
 
@@ -188,6 +188,15 @@ static int read_calm(const struct scene *scene, struct text rest, struct cue *cu
         return read_cut(scene, nodes, cue, error);
     }
     return read_nothing(scene, rest, cue, error);
+}
+
+/* calm [delivering] [without NODE…] */
+static int read_calm(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
+{
+    struct text after = rest;
+
+    cue->is_delivering = text_is_caseless(typed_take_word(&after), "delivering");
+    return read_without(scene, cue->is_delivering ? after : rest, cue, error);
 }
 
 /* lull EVENTS [holding] [without NODE…] */
@@ -198,7 +207,7 @@ static int read_lull(const struct scene *scene, struct text rest, struct cue *cu
     }
     struct text after = rest;
     cue->is_holding = text_is_caseless(typed_take_word(&after), "holding");
-    return read_calm(scene, cue->is_holding ? after : rest, cue, error);
+    return read_without(scene, cue->is_holding ? after : rest, cue, error);
 }
 
 /* ---- filters, which select messages ---- */

@@ -79,6 +79,7 @@ struct cue {
     int64_t after;              /* a kill waits for so many actions of the node's next step */
     int64_t events;             /* of a lull */
     bool is_holding;            /* the messages that are under way do not arrive in this lull */
+    bool is_delivering;         /* they arrive in this calm ending, even if the level loses messages */
     bool all;                   /* the cue moves all messages that match */
     bool is_right;              /* of an answer */
 };
