@@ -73,7 +73,7 @@ interface Verdict {
   storyLevel: number;
   story?: Story;
   /** After a pass, a passing run. Then `story` can only be that of a challenge. */
-  example?: { level: number; story: Story };
+  example?: Story;
 }
 
 /** The state at the end of a scene. */
@@ -89,6 +89,8 @@ interface Play {
   isStuck: boolean;
   /** The number of the run's steps. */
   steps: number;
+  /** If the step of "until" lies inside a step of the scene: a scene that ends exactly there. */
+  singleSteps?: string;
   /** The level loses messages. */
   loses: boolean;
   /** A step of a scene for each message that the job has moved after the scene. They share one item of `ends`. */
@@ -159,6 +161,9 @@ interface Points {
 interface Story {
   headline: string;
   fails: boolean;
+  /** The key of its level. */
+  level: string;
+  isChallenge: boolean;
   nodes: number;
   /** With it, the engine can repeat a run of the search. */
   trace: string;
@@ -181,6 +186,18 @@ interface StoryLine {
   during?: Change;
   /** The number of the run's steps until the end of this line. */
   end?: number;
+  /** Of a step or an omission. A huge diagram lacks its first rows. */
+  slot?: Slot;
+}
+
+/** An empty row of the diagram, for a line of the story. */
+interface Slot {
+  /** Of its element. */
+  id: string;
+  /** The class that colours the arrow of this row. */
+  colour: string;
+  /** The verdict speaks of this step. */
+  isCited: boolean;
 }
 
 interface Change {

@@ -9,7 +9,7 @@
 #include "course/engine/command/try_exercise.h"
 #include "course/engine/exercise/algorithm.h"
 #include "course/engine/exercise/level_limit.h"
-#include "course/engine/world/calm.h"
+#include "course/engine/world/replay.h"
 #include "course/page/port/cards.h"
 #include "course/page/port/imports.h"
 #include "course/page/port/news.h"
@@ -81,13 +81,18 @@ static void add_end(const struct job *job, struct buffer *out)
     json_add_int(out, "", count_steps(job));
 }
 
-/* True if the job only asks for the run until a step, and the run has come that far. */
-static bool has_gone_far_enough(const struct job *job)
+/* The step until which the job asks for the run; INT64_MAX if it asks for all. */
+static int64_t find_last_step(const struct job *job)
 {
     struct text words = text_of(job->words.items[WORD_MOVES]);
     int64_t last;
 
-    return text_skip(&words, "until ") && text_to_int(words, 0, INT64_MAX, &last) && count_steps(job) >= last;
+    return text_skip(&words, "until ") && text_to_int(words, 0, INT64_MAX, &last) ? last : INT64_MAX;
+}
+
+static bool has_gone_far_enough(const struct job *job)
+{
+    return count_steps(job) >= find_last_step(job);
 }
 
 /* A scene names a message by its rank, which each move changes. So the engine words the steps for a door or a
@@ -235,6 +240,16 @@ static void add_verdict(struct job *job, struct buffer *out)
     story_free(&story);
 }
 
+/* Appends a scene with the first steps that a world has taken. */
+static void add_scene(struct buffer *out, const char *before, struct world *world, int64_t steps)
+{
+    struct buffer scene = {0};
+
+    take_over_add_scene(&scene, world->harness, &world->trace, (size_t)steps);
+    json_add_string(out, before, buffer_text(&scene));
+    buffer_free(&scene);
+}
+
 static void tell_play(struct job *job)
 {
     struct buffer out = {0};
@@ -246,6 +261,9 @@ static void tell_play(struct job *job)
     news_add_flag(&out, ",\"isCalm\":", job->run.world.is_calm);
     news_add_flag(&out, ",\"isStuck\":", is_stuck(&job->run.world));
     json_add_int(&out, ",\"steps\":", count_steps(job));
+    if (count_steps(job) > find_last_step(job)) {
+        add_scene(&out, ",\"singleSteps\":", &job->run.world, find_last_step(job));
+    }
     add_beginnings(&out, &job->exercise);
     add_level(&out, job->run.world.level);
     add_files(&out, &job->solution);
@@ -291,7 +309,7 @@ static void tell_scene(struct job *job)
     int level = exercise_last_required(&job->exercise);
     struct trace trace = take_over_settings(&job->exercise, level, job->exercise.levels[level].sizes[0]);
     struct text input = buffer_text(&job->input);
-    struct buffer scene = {0};
+    struct world world = {0};
     struct buffer out = {0};
     int64_t steps = 0;
 
@@ -300,11 +318,11 @@ static void tell_scene(struct job *job)
         return;
     }
     text_to_int(text_of(job->words.items[WORD_MOVES]), 0, INT32_MAX, &steps);
-    take_over_add_scene(&scene, &job->harness, &trace, (size_t)steps);
+    replay_trace(&world, &job->harness, &trace, PATIENCE_FULL);
     news_open(&out, "scene");
-    json_add_string(&out, ",\"text\":", buffer_text(&scene));
+    add_scene(&out, ",\"text\":", &world, steps);
     news_tell(&out);
-    buffer_free(&scene);
+    world_free(&world);
     trace_free(&trace);
 }
 

@@ -83,10 +83,8 @@ static void add_passing_run(struct buffer *out, struct harness *harness)
     }
     if (!world_has_stopped(&world) && calm_play(&world, PATIENCE_FULL) == 0) {
         story_tell_played(&world, NO_ERROR, 0, STORY_SHORT, &story);
-        json_add_int(out, ",\"example\":{\"level\":", level);
-        buffer_add_string(out, ",\"story\":");
+        buffer_add_string(out, ",\"example\":");
         stepping_add_story(out, harness, &story);
-        buffer_add_char(out, '}');
     }
     story_free(&story);
     world_free(&world);

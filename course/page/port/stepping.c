@@ -17,6 +17,9 @@ struct stepper {
     struct harness harness;
     const struct node_state *states[NODES_MAX];
     size_t played; /* entries of the journal */
+
+    struct diagram_slot *slots; /* owned; one for each line that has steps */
+    size_t slots_told;
 };
 
 /* ---- effects on disks and timers ---- */
@@ -127,6 +130,21 @@ static void add_change(struct stepper *stepper, const char *before, size_t end)
 
 /* ---- lines ---- */
 
+static bool has_steps(const struct story_line *line)
+{
+    return line->kind == LINE_STEP || line->kind == LINE_OMISSION;
+}
+
+static void add_slot(struct buffer *out, const struct diagram_slot *slot)
+{
+    if (slot->id[0] != '\0') {
+        json_add_string(out, ",\"slot\":{\"id\":", text_of(slot->id));
+        json_add_string(out, ",\"colour\":", text_of(slot->colour));
+        news_add_flag(out, ",\"isCited\":", slot->is_cited);
+        buffer_add_char(out, '}');
+    }
+}
+
 static void add_line(struct stepper *stepper, const struct story_line *line)
 {
     static const char *const kinds[] = {[LINE_STEP] = "step",
@@ -142,7 +160,8 @@ static void add_line(struct stepper *stepper, const struct story_line *line)
     if (line->kind == LINE_STEP) {
         json_add_string(out, ",\"node\":", text_of(node_name(stepper->story->journal[line->first].node)));
     }
-    if (line->kind == LINE_STEP || line->kind == LINE_OMISSION) {
+    if (has_steps(line)) {
+        add_slot(out, &stepper->slots[stepper->slots_told++]);
         add_change(stepper, ",\"before\":", line->first);
         page_record_lines(line->kind == LINE_STEP);
         add_change(stepper, ",\"during\":", line->end);
@@ -161,11 +180,21 @@ static void add_trace(struct buffer *out, const struct exercise *exercise, const
     buffer_free(&text);
 }
 
-static void add_diagram(struct buffer *out, const struct story *story)
+/* It also sets the slots. */
+static void add_diagram(struct stepper *stepper)
 {
+    const struct story *story = stepper->story;
+    struct buffer *out = stepper->out;
     struct buffer part = {0};
+    size_t count = 0;
 
-    diagram_write_html(&story->diagram, story->headline.bytes, &part);
+    stepper->slots = memory_new_zeroed(story->part_count + 1, sizeof *stepper->slots);
+    for (size_t i = 0; i < story->part_count; i++) {
+        if (has_steps(&story->parts[i])) {
+            stepper->slots[count++].event = story->parts[i].event;
+        }
+    }
+    diagram_write_with_slots(&story->diagram, story->headline.bytes, stepper->slots, count, &part);
     json_add_string(out, ",\"diagram\":", buffer_text(&part));
     buffer_clear(&part);
     diagram_add_style(&part);
@@ -175,6 +204,7 @@ static void add_diagram(struct buffer *out, const struct story *story)
 
 void stepping_add_story(struct buffer *out, const struct harness *harness, const struct story *story)
 {
+    const struct exercise_level *level = &harness->exercise->levels[story->trace.level];
     struct stepper *stepper = memory_new_zeroed(1, sizeof *stepper);
 
     stepper->story = story;
@@ -182,9 +212,11 @@ void stepping_add_story(struct buffer *out, const struct harness *harness, const
     harness_open(&stepper->harness, harness->exercise, harness->host.solution, HOST_APART);
     json_add_string(out, "{\"headline\":", buffer_text(&story->headline));
     news_add_flag(out, ",\"fails\":", story->is_broken);
+    json_add_string(out, ",\"level\":", text_of(level->key));
+    news_add_flag(out, ",\"isChallenge\":", level->is_challenge);
     json_add_int(out, ",\"nodes\":", story->trace.size);
     add_trace(out, harness->exercise, story);
-    add_diagram(out, story);
+    add_diagram(stepper);
     buffer_add_string(out, ",\"lines\":[");
     for (size_t i = 0; i < story->part_count; i++) {
         if (story->parts[i].kind != LINE_DRAWN) {
@@ -195,5 +227,6 @@ void stepping_add_story(struct buffer *out, const struct harness *harness, const
     add_change(stepper, "],\"rest\":", story->journal_count);
     buffer_add_char(out, '}');
     harness_close(&stepper->harness);
+    free(stepper->slots);
     free(stepper);
 }

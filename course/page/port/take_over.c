@@ -2,7 +2,6 @@
 
 #include "common/base/min_max.h"
 #include "course/engine/command/scene_text.h"
-#include "course/engine/world/replay.h"
 
 struct trace take_over_settings(const struct exercise *exercise, int level, int size)
 {
@@ -44,22 +43,19 @@ static struct move shorten(struct move move, size_t steps_max)
     return move;
 }
 
-void take_over_add_scene(struct buffer *out, struct harness *harness, const struct trace *trace, size_t count)
+void take_over_add_scene(struct buffer *out, struct harness *harness, const struct trace *taken, size_t count)
 {
-    struct world whole = {0};
     struct world part = {.keeps_journal = true};
 
-    replay_trace(&whole, harness, trace, PATIENCE_FULL);
-    world_begin(&part, harness, trace);
-    for (size_t i = 0; i < whole.trace.count; i++) {
-        size_t taken = take_over_count(part.journal, part.journal_count);
-        if (taken >= count || !can_be_in_scene(&part, whole.trace.moves[i])) {
+    world_begin(&part, harness, taken);
+    for (size_t i = 0; i < taken->count; i++) {
+        size_t steps = take_over_count(part.journal, part.journal_count);
+        if (steps >= count || !can_be_in_scene(&part, taken->moves[i])) {
             break;
         }
-        world_take(&part, shorten(whole.trace.moves[i], count - taken));
+        world_take(&part, shorten(taken->moves[i], count - steps));
     }
     exercise_scene_add_settings(out, harness->exercise, &part.trace, "/");
     exercise_scene_add_steps(out, harness, &part.trace);
-    world_free(&whole);
     world_free(&part);
 }

@@ -11,9 +11,9 @@ struct trace take_over_settings(const struct exercise *exercise, int level, int 
  * each tick, and each event of a lull. */
 size_t take_over_count(const struct happening *journal, size_t end);
 
-/* Appends the scene, without title and programs, for the first `count` such steps of a run. Steps of the calm
- * ending become ordinary ones, as far as they remain possible. */
-void take_over_add_scene(struct buffer *out, struct harness *harness, const struct trace *trace,
+/* Appends the scene, without title and programs, for the first `count` such steps. `taken` has them as a
+ * world took them. Steps of the calm ending become ordinary ones, as far as they remain possible. */
+void take_over_add_scene(struct buffer *out, struct harness *harness, const struct trace *taken,
                          size_t count);
 
 #endif

@@ -166,7 +166,7 @@ export class Editor {
       tab.setAttribute("aria-current", String(tab.textContent === this.name));
     }
     part("remove-file").hidden = names.length === 1;
-    part("bring-back").hidden = this.workspace.replaced(this.name) === undefined;
+    part("bring-back").hidden = this.workspace.earlierTexts(this.name).length === 0;
     part("restore").hidden = !Object.hasOwn(this.workspace.skeleton, this.name) && names.length > 1;
   }
 }

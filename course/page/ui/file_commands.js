@@ -1,4 +1,5 @@
-/* The buttons that add, replace, remove and download files. None discards a student's code without asking. */
+/* The buttons that add, replace, remove and download files. None destroys a student's code: "Earlier code"
+ * brings back each text that they have replaced or removed. */
 import { decodeText } from "../../../lab/lesson/ui/files.js";
 import { field, part } from "../../../lab/lesson/ui/parts.js";
 import { LANGUAGES } from "./contents.js";
@@ -51,7 +52,7 @@ export class FileCommands {
       return false;
     }
     if (losesWork) {
-      workspace.keepReplaced(name, old);
+      workspace.setAside(name);
     }
     this.editor.put(name, text);
     announce(losesWork ? say("replaced", name) : undefined);
@@ -96,11 +97,17 @@ export class FileCommands {
 
   #remove() {
     const { workspace, name } = this.editor;
-    if (!workspace.hasWork(name) || confirm(say("askRemove", name))) {
-      workspace.remove(name);
-      this.editor.show();
-      this.editor.focus();
+    const hasWork = workspace.hasWork(name);
+    if (hasWork && !confirm(say("askRemove", name))) {
+      return;
     }
+    if (hasWork) {
+      workspace.setAside(name);
+    }
+    workspace.remove(name);
+    this.editor.show();
+    this.editor.focus();
+    announce(hasWork ? say("removed", name) : undefined);
   }
 
   #restore() {
@@ -109,13 +116,17 @@ export class FileCommands {
     this.replace(name, skeleton[name]);
   }
 
-  /** The two versions change places, so this loses nothing either. */
+  /** The current code goes to the end of the list, so that further clicks show each version in turn. */
   #bringBack() {
     const { workspace, name } = this.editor;
-    const replaced = String(workspace.replaced(name));
-    workspace.keepReplaced(name, workspace.hasWork(name) ? workspace.files()[name] : undefined);
-    this.editor.put(name, replaced);
+    const [wanted, ...others] = workspace.earlierTexts(name);
+    const current = workspace.hasWork(name) ? [workspace.files()[name]] : [];
+
+    workspace.keepEarlierTexts(name, [...others, ...current]);
+    this.editor.put(name, wanted);
     this.editor.focus();
+    const left = workspace.earlierTexts(name).length;
+    announce(left > 0 ? say("broughtBack", name, left) : undefined);
   }
 
   /** `lab grade` must find the node that ran last, and no other. */

@@ -129,7 +129,7 @@ function takeOver(story, steps) {
   if (stepper.tab === "play") {
     showTab("play");
     player.goBackTo(steps);
-  } else {
+  } else if (player.mayReplaceGame()) {
     player.reset();
     showTab("play");
     player.takeOver(story.trace, steps);
@@ -153,7 +153,8 @@ function openScene(name, text) {
       demand(ownAlgorithm ?? choices.find((each) => each === algorithm));
     }
     showView("work");
-    if (programs.size === 0 || fileCommands.takePrograms(programs)) {
+    const hasPrograms = programs.size === 0 || fileCommands.takePrograms(programs);
+    if (hasPrograms && player.mayReplaceGame()) {
       showTab("play");
       player.open(scene);
     }

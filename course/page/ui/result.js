@@ -70,15 +70,20 @@ function offer(line, text, action) {
   }
 }
 
+/** @param {Story} story */
+function describeRepetition({ fails, isChallenge, level }) {
+  if (!fails) {
+    return make("span", { class: "good" }, say("failsNoMore"));
+  }
+  return isChallenge
+    ? make("span", { class: "muted" }, say("challengeStillFails", level))
+    : make("span", { class: "bad" }, say("stillFails"));
+}
+
 /** @param {Story} story
  * @param {Action} [action] */
 export function showRepetition(story, action) {
-  const text = make(
-    "span",
-    { class: story.fails ? "bad" : "good" },
-    say(story.fails ? "stillFails" : "failsNoMore"),
-  );
-  offer(part("repetition"), text, action);
+  offer(part("repetition"), describeRepetition(story), action);
 }
 
 /** @param {Level} level the first challenge that fails after a pass

@@ -160,7 +160,7 @@ export class Stepper {
   /** A button for each step that the verdict cites. */
   #drawProof() {
     const buttons = this.#steps.flatMap(({ line }, index) =>
-      line.number !== "" && this.#rows[index]?.matches(".cited")
+      line.number !== "" && line.slot?.isCited
         ? [" ", make("button", { onclick: () => this.#choose(index) }, line.number)]
         : [],
     );

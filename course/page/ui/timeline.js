@@ -1,71 +1,65 @@
-/* One picture of a run: the sequence diagram, whose rows have the lines of the story as their labels. */
+/* One picture of a run. The engine draws the sequence diagram, and leaves a slot for each step of the story.
+ * This file puts the lines of the story into these slots. */
 import { part } from "../../../lab/lesson/ui/parts.js";
 
-/** @param {StoryLine} line */
-function drawLine({ kind, time, node, text }) {
-  const clock = time ? [make("span", { class: "time" }, time), " "] : [];
-  return make("div", { class: `line ${kind}` }, ...clock, ...(node ? [make("b", {}, node), " "] : []), text);
+/** @typedef {[step: StoryLine, ...details: StoryLine[]]} Entry A step or an omission, and the lines below it. */
+
+/** Divides a story into its opening remarks, its entries, and its closing remarks.
+ * @param {StoryLine[]} lines */
+function divide(lines) {
+  const end = lines.findLastIndex(({ kind }) => kind !== "remark") + 1;
+  /** @type {StoryLine[]} */
+  const opening = [];
+  /** @type {Entry[]} */
+  const entries = [];
+
+  for (const line of lines.slice(0, end)) {
+    if (line.kind === "step" || line.kind === "omission") {
+      entries.push([line]);
+    } else {
+      (entries.at(-1) ?? opening).push(line);
+    }
+  }
+  return { opening, entries, closing: lines.slice(end) };
 }
 
-/** Returns a function that takes the row of the next step or omission. The first starts have no numbers, and
- * come first in both the story and the diagram. */
-function findRows() {
-  const rows = [...part("story").querySelectorAll(".event")];
-  const numberOf = (/** @type {Element} */ row) =>
-    row.matches(".remark") ? row.textContent?.split(":")[0] : row.firstElementChild?.textContent;
-  const numbered = new Map(rows.map((row) => [numberOf(row), row]));
-  let starts = 0;
-
-  return (/** @type {StoryLine} */ line) => (line.number === "" ? rows[starts++] : numbered.get(line.number));
-}
-
-/** The label keeps the colour of its arrow.
- * @param {Element} row
+/** The name of the node has the colour of the row's arrow.
  * @param {StoryLine} line */
-function relabel(row, line) {
-  const old = /** @type {Element} */ (row.querySelector(".label"));
-  const label = make("div", { class: "label" }, drawLine(line));
-
-  label.querySelector("b")?.setAttribute("class", old.querySelector("span")?.className ?? "");
-  row.querySelector(".number")?.replaceChildren(line.number);
-  old.replaceWith(label);
-  return label;
+function drawLine({ kind, time, node, text, slot }) {
+  const clock = time ? [make("span", { class: "time" }, time), " "] : [];
+  const name = node ? [make("b", { class: slot?.colour ?? "" }, node), " "] : [];
+  return make("div", { class: `line ${kind}` }, ...clock, ...name, text);
 }
 
-/** Returns the row of each line that has steps.
+/** Returns the row of the entry.
+ * @param {Entry} entry
+ * @param {HTMLElement} above the place for an entry without a slot */
+function drawEntry(entry, above) {
+  const [{ number, slot }] = entry;
+  const lines = entry.map(drawLine);
+
+  if (slot === undefined) {
+    return above.appendChild(make("div", {}, ...lines));
+  }
+  const row = part(slot.id);
+  row.append(make("b", { class: "number" }, number), make("div", { class: "label" }, ...lines));
+  return row;
+}
+
+/** Returns the row of each step and omission.
  * @param {Story | undefined} story */
 export function drawTimeline(story) {
-  if (story) {
-    part("diagram-style").textContent ||= story.style; // a change would restyle the whole page
+  if (story === undefined) {
+    part("story").replaceChildren();
+    return [];
   }
-  part("story").innerHTML = story?.diagram ?? ""; // lab/diagram escapes all texts
+  const { opening, entries, closing } = divide(story.lines);
+  const above = make("div", { class: "remarks" }, ...opening.map(drawLine));
+  const below = make("div", { class: "remarks" }, ...closing.map(drawLine));
 
-  const lines = story?.lines ?? [];
-  const last = lines.findLastIndex((line) => line.kind !== "remark");
-  const takeRow = findRows();
-  const [before, after] = [make("div", { class: "remarks" }), make("div", { class: "remarks" })];
-  /** @type {Element[]} */
-  const rows = [];
-  /** @type {Element} Details and remarks follow their step. */
-  let label = before;
-
-  for (const [index, line] of lines.entries()) {
-    const row = line.during && takeRow(line);
-    if (row) {
-      label = relabel(row, line);
-    } else {
-      (index > last ? after : label).append(drawLine(line));
-    }
-    if (line.during) {
-      // A huge diagram lacks its first rows.
-      rows.push(row ?? /** @type {Element} */ (label.lastElementChild));
-    }
-  }
-  part("story").querySelector(".notes")?.remove();
-  if (part("story").querySelector("details") === null) {
-    part("story").querySelector(".signs li:has(.opens)")?.remove();
-  }
-  part("story").prepend(before);
-  part("story").append(after);
-  return rows;
+  part("diagram-style").textContent ||= story.style; // a change would restyle the whole page
+  part("story").innerHTML = story.diagram; // lab/diagram escapes all texts
+  part("story").prepend(above);
+  part("story").append(below);
+  return entries.map((entry) => drawEntry(entry, above));
 }

@@ -33,7 +33,7 @@ export class Trial {
     this.stepper = stepper;
     this.workspace = editor.workspace;
     this.code = this.workspace.fingerprint();
-    this.seed = String(field("seed").valueAsNumber);
+    this.seed = field("seed").value.trim();
     this.files = studentFiles(this.workspace.files(), editor.name);
   }
 
@@ -193,16 +193,15 @@ export class Trial {
    * @param {Verdict} verdict
    * @param {boolean} wantsPassing */
   #chooseStory(verdict, wantsPassing) {
-    const failure = verdict.story && { level: verdict.storyLevel, story: verdict.story };
-    const chosen = wantsPassing ? verdict.example : failure;
+    const chosen = wantsPassing ? verdict.example : verdict.story;
 
-    this.#story = chosen?.story;
+    this.#story = chosen;
     if (chosen) {
-      const { key, isChallenge } = verdict.levels[chosen.level];
-      this.#caption = say(isChallenge ? "atChallenge" : "atLevel", key, chosen.story.nodes);
+      const { level, isChallenge, nodes } = chosen;
+      this.#caption = say(isChallenge ? "atChallenge" : "atLevel", level, nodes);
     }
-    if (failure && verdict.example) {
-      result.showChallenge(verdict.levels[failure.level], {
+    if (verdict.story && verdict.example) {
+      result.showChallenge(verdict.levels[verdict.storyLevel], {
         word: wantsPassing ? "showChallenge" : "showExample",
         onclick: () => this.#chooseStory(verdict, !wantsPassing),
       });

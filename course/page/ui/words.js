@@ -12,7 +12,10 @@ const WORDS = {
   open: ["Open", "Abrir"],
   download: ["Download", "Baixar"],
   seed: ["Seed", "Semente"],
-  seedHelp: ["Another seed tries other runs.", "Outra semente testa outras execuções."],
+  seedHelp: [
+    "A whole number. Another seed tries other runs.",
+    "Um número inteiro. Outra semente testa outras execuções.",
+  ],
   run: ["▶ Run", "▶ Executar"],
   stop: ["■ Stop", "■ Parar"],
   noStorage: [
@@ -69,13 +72,21 @@ const WORDS = {
     "“{0}” is no name for a file. Use letters, digits and _, as in {1}.",
     "“{0}” não serve como nome de arquivo. Use letras, algarismos e _, como em {1}.",
   ],
-  askRemove: ["Remove {0}? This cannot be undone.", "Remover {0}? Não é possível desfazer."],
+  askRemove: ["Remove {0}?", "Remover {0}?"],
+  removed: [
+    "{0} is removed. To get it back, add a file of that name, and press “Earlier code”.",
+    "{0} foi removido. Para recuperá-lo, crie um arquivo com esse nome e clique em “Código anterior”.",
+  ],
   askReplace: ["Replace your code in {0}?", "Substituir o seu código em {0}?"],
   replaced: [
     "{0} has new code. “Earlier code” brings back the old code.",
     "{0} tem código novo. “Código anterior” traz o antigo de volta.",
   ],
   bringBack: ["Earlier code", "Código anterior"],
+  broughtBack: [
+    "This is earlier code of {0}. Other versions: {1}. “Earlier code” shows them in turn.",
+    "Este é um código anterior de {0}. Outras versões: {1}. “Código anterior” mostra uma de cada vez.",
+  ],
   leftOut: [
     "Left out, because it has another node than the one that ran: {0}.",
     "Ficou de fora, porque contém um nó diferente do que foi executado: {0}.",
@@ -117,6 +128,10 @@ const WORDS = {
       "O navegador informa: {0}",
   ],
   stillFails: ["The last failing run still fails.", "A última execução que falhou continua falhando."],
+  challengeStillFails: [
+    "The last failing run still fails. It belongs to the challenge {0}, which is optional.",
+    "A última execução que falhou continua falhando. Ela é do desafio {0}, que é opcional.",
+  ],
   failsNoMore: [
     "The last failing run does not fail any more.",
     "A última execução que falhou não falha mais.",
@@ -169,6 +184,10 @@ const WORDS = {
   play: ["Play", "Jogar"],
   takeOver: ["Take over", "Assumir"],
   takeOverHelp: ["Choose the moves after this step yourself.", "Escolha você as jogadas depois deste passo."],
+  askReplaceGame: [
+    "Replace the game that you have played in the tab “Play”? To keep it, use “Save the run” there first.",
+    "Substituir a partida que você jogou na aba “Jogar”? Para guardá-la, use antes “Salvar a execução”.",
+  ],
   levelAndNodes: ["The level and the number of nodes", "O nível e o número de nós"],
   beginning: ["{0}, {1} nodes", "{0}, {1} nós"],
   rewind: ["To the start", "Ao início"],

@@ -103,18 +103,24 @@ export class Workspace {
     save(this.#keyOf("game"), JSON.stringify(game));
   }
 
-  /** The code that the page has last replaced in this file.
+  /** All code that the page has replaced or removed in this file, the newest first. Until version 2.0.0, the
+   * page stored one text instead of a list.
    * @param {string} name
-   * @returns {string | undefined} */
-  replaced(name) {
-    const text = loadJson(this.replacedKey)?.[name];
-    return typeof text === "string" ? text : undefined;
+   * @returns {string[]} */
+  earlierTexts(name) {
+    return [loadJson(this.replacedKey)?.[name]].flat().filter((text) => typeof text === "string");
   }
 
   /** @param {string} name
-   * @param {string | undefined} text */
-  keepReplaced(name, text) {
-    save(this.replacedKey, JSON.stringify({ ...loadJson(this.replacedKey), [name]: text }));
+   * @param {string[]} texts */
+  keepEarlierTexts(name, texts) {
+    save(this.replacedKey, JSON.stringify({ ...loadJson(this.replacedKey), [name]: [...new Set(texts)] }));
+  }
+
+  /** Adds the text of a file to its earlier ones, before the page replaces or removes it.
+   * @param {string} name */
+  setAside(name) {
+    this.keepEarlierTexts(name, [this.files()[name], ...this.earlierTexts(name)]);
   }
 
   /** True if the file holds something that the student has written.

@@ -35,7 +35,7 @@ export function watchOtherTabs(onChange) {
 }
 
 addEventListener("beforeunload", (event) => {
-  if ([...unsaved.keys()].some((key) => key.startsWith("files/"))) {
+  if ([...unsaved.keys()].some((key) => /^(files|replaced)\//.test(key))) {
     event.preventDefault();
   }
 });

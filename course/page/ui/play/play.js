@@ -17,7 +17,8 @@ const MODES = /** @type {const} */ (["deliver", "lose", "repeat"]);
 
 /** @typedef {import("./scene_file.js").Scene} Scene */
 
-/** @typedef {Scene & {count: number}} Game The steps after the first `count` have been undone. */
+/** The steps after the first `count` have been undone. A game is untouched until the student adds a move.
+ * @typedef {Scene & {count: number, isUntouched?: boolean}} Game */
 
 /** @param {Game} game
  * @param {string} step
@@ -71,7 +72,7 @@ export class Player {
     part("beginning").onchange = () => this.#chooseBeginning();
     part("undo").onclick = () => this.#goTo(Number(this.#game?.count) - 1);
     part("redo").onclick = () => this.#goTo(Number(this.#game?.count) + 1);
-    part("rewind").onclick = () => (this.#play ? this.#goTo(1) : this.takeOver("", 0));
+    part("rewind").onclick = () => this.#rewind();
     part("replay").onclick = () => this.resume();
     part("save-run").onclick = () => this.#save();
   }
@@ -88,6 +89,13 @@ export class Player {
     this.#game = this.#play = null;
     this.#beginRun();
     this.#draw("");
+  }
+
+  /** Asks the student, if a new game would replace their own moves. */
+  mayReplaceGame() {
+    const game = this.editor.workspace.game();
+    const hasOwnMoves = game !== null && !game.isUntouched && game.steps.length > 1;
+    return !hasOwnMoves || confirm(say("askReplaceGame"));
   }
 
   /** Continues a run after so many of its steps.
@@ -110,7 +118,7 @@ export class Player {
   /** @param {Scene} scene */
   open(scene) {
     this.#beginRun();
-    return this.#show({ ...scene, count: scene.steps.length });
+    return this.#show({ ...scene, count: scene.steps.length, isUntouched: true });
   }
 
   showOutdated() {
@@ -168,7 +176,7 @@ export class Player {
     } else if (mode !== "lose" && messages.every(({ obstacle }) => obstacle !== undefined)) {
       part("play-notice").textContent = String(messages[0].obstacle);
     } else {
-      this.#show(this.#game, "", [mode, ...messages.map(({ id }) => id)]);
+      this.#show(this.#game, [mode, ...messages.map(({ id }) => id)]);
     }
   }
 
@@ -176,6 +184,15 @@ export class Player {
   #goTo(count) {
     const game = this.#game;
     return game && count >= 1 && count <= game.steps.length ? this.#show({ ...game, count }) : undefined;
+  }
+
+  /** After an error, it begins a new game. */
+  #rewind() {
+    if (this.#play === null && this.mayReplaceGame()) {
+      this.takeOver("", 0);
+    } else if (this.#play !== null && this.#game?.count !== 1) {
+      this.#goTo(1);
+    }
   }
 
   #chooseBeginning() {
@@ -265,16 +282,12 @@ export class Player {
     return play?.kind === "play" ? play : undefined;
   }
 
-  /** A lull or the calm ending is one move of the scene, so a step inside it needs the run's trace. A trace
-   * does not tell a lost message from a late one.
-   * @param {Play} present
-   * @param {number} steps */
-  async #askInsideMove(present, steps) {
-    const news = await this.#ask("takeOver", present.story.trace, String(steps));
-    const past = news?.kind === "scene" ? await this.#askToPlay(parseScene(news.text).scene, "") : undefined;
-    return past && present.loses
-      ? { ...past, cards: past.cards.map((card) => ({ ...card, messages: [] })) }
-      : past;
+  /** A lull or the calm ending is one move of the game, so a step inside it needs a scene of single steps.
+   * That scene does not tell a lost message from a late one.
+   * @param {string} singleSteps */
+  async #askInsideMove(singleSteps) {
+    const past = await this.#askToPlay(parseScene(singleSteps).scene, "");
+    return past?.loses ? { ...past, cards: past.cards.map((card) => ({ ...card, messages: [] })) } : past;
   }
 
   /** Puts a step of the timeline on the stage, and leaves the game as it is. Changed code would give another
@@ -287,33 +300,42 @@ export class Player {
       return;
     }
     let past = await this.#askToPlay({ ...game, steps: game.steps.slice(0, game.count) }, `until ${end}`);
-    const isInsideMove = past !== undefined && past.steps > end && number !== "";
-    past = isInsideMove ? await this.#askInsideMove(present, end) : past;
+    const singleSteps = number === "" ? undefined : past?.singleSteps;
+    past = singleSteps ? await this.#askInsideMove(singleSteps) : past;
     if (past === undefined) {
       return;
     }
     this.#past = past.steps < present.steps ? past : null;
-    const words = isInsideMove && present.loses ? "pastWithoutMessages" : "pastStep";
+    const words = singleSteps && present.loses ? "pastWithoutMessages" : "pastStep";
     part("past-step").textContent = number === "" ? say("pastStart") : say(words, number);
     part("play-notice").textContent = "";
     this.#drawStage([]);
     part("play").setAttribute("aria-busy", "false");
   }
 
-  /** If a step is not possible with this code, the game ends before it.
+  /** Stores the game, and shows it.
    * @param {Game} game
-   * @param {string} notice
    * @param {string[]} chosen a mode, and the messages that are to move after the game's steps */
-  async #show(game, notice = "", chosen = []) {
-    const scene = { ...game, steps: game.steps.slice(0, game.count) };
+  #show(game, chosen = []) {
     this.#keep(game);
+    return this.#playGame(game, chosen, "");
+  }
+
+  /** If a step is not possible with this code, the run ends before it. The stored game keeps all its steps,
+   * because the next code may take them again.
+   * @param {Game} game
+   * @param {string[]} chosen
+   * @param {string} notice */
+  async #playGame(game, chosen, notice) {
+    const scene = { ...game, steps: game.steps.slice(0, game.count) };
+    this.#game = game;
 
     const play = await this.#askToPlay(scene, chosen.join(" "));
     if (play === undefined) {
       return;
     }
     if (play.notice !== "" && play.ends.length > 0) {
-      await this.#show({ ...game, count: play.ends.length }, say("impossibleMove", play.notice));
+      await this.#playGame({ ...game, count: play.ends.length }, [], say("impossibleMove", play.notice));
       return;
     }
     if (play.added.length > 0) {
@@ -346,7 +368,7 @@ export class Player {
 
     this.#past = null;
     allow("undo", count > 1);
-    allow("rewind", count > 1 || play === null); // after an error, it begins a new game
+    allow("rewind", count > 1 || play === null);
     allow("redo", count < steps.length);
     field("save-run").disabled = field("beginning").disabled = play === null;
     part("play-notice").textContent = play ? notice : "";

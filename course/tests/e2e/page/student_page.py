@@ -8,7 +8,7 @@ import shutil
 
 from node_solutions import read
 from ordem import BUILD, Skip, wait_until
-from web_page import WebPage, make_once
+from web_page import CONTROL, END, WebPage, make_once
 
 STORED_FILES = "Object.keys(localStorage).filter((key) => /^ordem.(files|result|replaced|game)/.test(key))"
 
@@ -163,6 +163,20 @@ class Page(WebPage):
         name = words[0].removesuffix(".")
         wait_until(lambda: os.listdir(folder) == [name], "the download")
         return folder / name
+
+    def press_for_dialog(self, selector):
+        self.browser.send(f"element/{self.browser.find(selector)}/click")
+
+    def answer_dialog(self, is_yes=True, text=None):
+        if text is not None:
+            self.browser.send("alert/text", text=text)
+        self.browser.send("alert/accept" if is_yes else "alert/dismiss")
+
+    def add_code(self, text):
+        """Pastes at the end of the file."""
+        self.browser.click(".cm-content")
+        self.chord(CONTROL, END)
+        self.paste(text)
 
     def wait_for(self, *phases):
         wait_until(lambda: self.browser.run(AWAIT_PHASE, phases), lambda: self.text("#result"))

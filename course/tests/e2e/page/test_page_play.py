@@ -14,7 +14,7 @@ from node_solutions import mistakes, read
 from ordem import lab, scratch_folder, wait_until
 from student_page import CHOOSE_FILES, Page
 from tap import main
-from web_page import CONTROL, DELETE, END, ENTER
+from web_page import CONTROL, DELETE, ENTER
 
 MUTEX = "mutual-exclusion"
 ATTEMPTS = re.findall(r"^```python\n(.*?)^```", read("course/docs/tutorial.md"), re.M | re.S)
@@ -311,9 +311,7 @@ def long_the_same_moves_are_played_with_changed_code():
         page.press("#toggle-editor")
 
     def add_to_the_class(line):
-        page.browser.click(".cm-content")
-        page.chord(CONTROL, END)
-        page.paste(f"    {line}\n")
+        page.add_code(f"    {line}\n")
         assert page.is_shown("#replay")
         page.play("#replay")
 
@@ -322,6 +320,57 @@ def long_the_same_moves_are_played_with_changed_code():
     assert page.text("#step").startswith("After step 1:")
     add_to_the_class("if x = 1: pass")
     assert "SyntaxError" in page.text("#play") and page.text(".has-error") == "if x = 1: pass"
+
+    page.browser.click(".cm-content")
+    page.chord(CONTROL, "a")
+    page.paste(ATTEMPTS[1])
+    page.play("#replay")
+    page.browser.picture("page-replayed")
+    assert page.text("#step").startswith("After step 2:") and page.text("#play-notice") == ""
+
+
+def long_take_over_asks_before_it_replaces_own_moves():
+    page = shared_page()
+    page.try_files(MUTEX, {"mutex.py": ATTEMPTS[1]})
+    page.choose_step(1)
+    page.play("#take-over")
+    page.move("node1", "deliver")
+    own = page.lines()
+
+    for is_yes in False, True:
+        page.press("#tab-result")
+        page.choose_step(3)
+        page.press_for_dialog("#take-over")
+        page.answer_dialog(is_yes)
+        page.play()
+        page.play("#tab-play")
+        assert (page.lines() == own) != is_yes
+
+
+# Tier: submission
+def long_the_calm_ending_loses_only_what_the_player_has_lost():
+    page = shared_page()
+    page.set("exercise", "remote-call")
+    right = read("course/tests/exercises/remote-call/call_numbers.py")
+    page.open_files({"account.py": right.replace('self.set_timer("retry", 100)', "pass")})
+    page.play("#tab-play")
+    page.play("#play .request:not([aria-disabled])")
+    assert sum(in_transit(page)) == 1
+    page.play(".calm")
+    page.browser.picture("page-calm")
+    assert page.text("#headline b") == "✓ This run keeps all guarantees."
+    save_and_compare(page)
+    page.choose_step(2)
+    page.play()
+    assert page.text("#past-step").startswith("These are the nodes after step 2")
+    page.play("#to-present")
+
+    page.play("#undo")
+    page.press("#modes .lose")
+    page.play("#play-round")
+    page.play(".calm")
+    assert page.text("#headline b").startswith("✗")
+    save_and_compare(page)
 
 
 def long_a_pass_shows_a_passing_run():
@@ -395,6 +444,7 @@ def long_what_the_page_of_1_4_0_has_stored_opens():
 
         page.play("#rewind")
         page.press("#tab-task")
+        page.browser.run("window.confirm = () => true")  # the stored game has the student's own moves
         open_scene(page, scene)
         assert page.lines() == lines
     finally:

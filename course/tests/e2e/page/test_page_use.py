@@ -75,16 +75,6 @@ def shared_page():
     return page.open_as_new()
 
 
-def answer_dialog(page, is_yes=True, text=None):
-    if text is not None:
-        page.browser.send("alert/text", text=text)
-    page.browser.send("alert/accept" if is_yes else "alert/dismiss")
-
-
-def press_for_dialog(page, selector):
-    page.browser.send(f"element/{page.browser.find(selector)}/click")
-
-
 def with_request(line, ending):
     python = f"from ordem import Node\nclass Slip(Node):\n    def on_request(self, body):\n        {line}\n"
     javascript = f"module.exports = class extends Node {{\n\n    onRequest(body) {{\n        {line}\n}} }};\n"
@@ -133,6 +123,15 @@ def long_the_tutorial_leads_to_the_mistake_and_to_a_pass():
     assert page.text("#points") == "100 of 100 points"
     complaints = page.browser.errors() + page.browser.requests()
     assert complaints == [], complaints
+
+
+def long_a_challenge_that_still_fails_is_called_a_challenge():
+    page = shared_page()
+    page.try_files(MUTEX, {"mutex.py": ATTEMPTS[2]})
+    page.run()
+    page.browser.picture("page-challenge")
+    assert page.text("#verdict h2").startswith("✓")
+    assert re.search(r"It belongs to the challenge \w+, which is optional", page.text("#repetition .muted"))
 
 
 def long_a_step_shows_variables_disks_and_timers():
@@ -269,8 +268,8 @@ def long_several_files_come_back_from_their_download():
     page = shared_page()
     page.set("exercise", MUTEX)
     page.open_files({"mutex.py": ATTEMPTS[0]})
-    press_for_dialog(page, "#new-file")
-    answer_dialog(page, text="ação")
+    page.press_for_dialog("#new-file")
+    page.answer_dialog(text="ação")
     page.browser.keys("é = 1")
     with scratch_folder() as folder:
         archive = page.download(Path(folder, "first"))
@@ -279,8 +278,8 @@ def long_several_files_come_back_from_their_download():
         assert texts == {"mutex.py": ATTEMPTS[0], "ação.py": "é = 1"}
 
         for is_yes, names in ((False, ["mutex.py", "ação.py"]), (True, ["mutex.py"])):
-            press_for_dialog(page, "#remove-file")
-            answer_dialog(page, is_yes)
+            page.press_for_dialog("#remove-file")
+            page.answer_dialog(is_yes)
             assert page.texts("#files button") == names
 
         Path(folder, "notepad.py").write_bytes("# ação\r\n".encode("utf-16"))
@@ -298,12 +297,57 @@ def long_the_skeleton_replaces_code_only_after_a_question():
     page.set("exercise", MUTEX)
     page.open_files({"mutex.py": ATTEMPTS[1]})
     for is_yes in (False, True):
-        press_for_dialog(page, "#restore")
-        answer_dialog(page, is_yes)
+        page.press_for_dialog("#restore")
+        page.answer_dialog(is_yes)
         assert ("self.busy" in page.code()) != is_yes
     page.browser.click(".cm-content")
     page.chord(CONTROL, "z")
     assert page.code() == ATTEMPTS[1]
+
+
+# Tier: submission
+def long_no_click_destroys_typed_code():
+    page = shared_page()
+    page.set("exercise", MUTEX)
+    page.open_files({"mutex.py": "# first\n", "helpers.py": "# helper\n"})
+    page.press("#tab-tutorial")
+    for example in 1, 2:
+        page.browser.run(
+            "document.querySelectorAll('#tutorial .runs')[arguments[0]].id = 'example'", example - 1
+        )
+        page.press_for_dialog("#example")
+        page.answer_dialog()
+        page.browser.run("document.getElementById('example').id = ''")
+        page.wait_for("idle")
+        page.add_code(f"# edit {example}")
+
+    shown = []
+    for _ in range(3):
+        page.press("#bring-back")
+        shown.append(page.code())
+    assert shown == [ATTEMPTS[0] + "# edit 1", "# first\n", ATTEMPTS[1] + "# edit 2"], shown
+    page.browser.picture("page-earlier-code")
+
+    page.press("#files button:nth-child(2)")
+    page.press_for_dialog("#remove-file")
+    page.answer_dialog()
+    assert "add a file of that name" in page.text("#message")
+    page.press_for_dialog("#new-file")
+    page.answer_dialog(text="helpers")
+    page.press("#bring-back")
+    assert page.code() == "# helper\n"
+
+
+def long_the_earlier_code_of_2_0_0_is_kept():
+    page = shared_page()
+    page.set("exercise", MUTEX)
+    page.open_files({"mutex.py": "# new\n"})
+    page.browser.run(f"localStorage['ordem/replaced/{MUTEX}/python'] = arguments[0]", '{"mutex.py":"# old"}')
+    page.press_for_dialog("#restore")
+    page.answer_dialog()
+    for text in "# new\n", "# old":
+        page.press("#bring-back")
+        assert page.code() == text
 
 
 def long_an_untouched_skeleton_has_the_readers_language_in_lines_that_do_not_wrap():
@@ -419,8 +463,8 @@ def long_a_result_and_replaced_code_survive_a_reload():
     wait_until(lambda: "waits forever" in page.text("#headline"), "the failing run after a reload")
     assert page.is_shown("#story") and page.is_shown("#levels summary .share")
 
-    press_for_dialog(page, "#restore")
-    answer_dialog(page)
+    page.press_for_dialog("#restore")
+    page.answer_dialog()
     assert page.is_shown("#outdated")
     page.open().press("#tab-result")
     assert page.text("#verdict") == verdict and page.is_shown("#outdated")

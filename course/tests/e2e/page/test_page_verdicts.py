@@ -112,7 +112,7 @@ def compare(exercise, files, language="en", seed=1):
     answer = try_natively(exercise, files, language, ["--seed", str(seed)])
     page().set("exercise", exercise)
     page().speak(language)
-    page().set("seed", seed)
+    page().set("seed", str(seed))
     page().try_files(exercise, files)
     try:
         check_verdict(answer)
@@ -205,6 +205,13 @@ def long_a_pass_with_another_seed():
     assert not page().is_shown("#headline")
     page().press("#challenge button")
     assert page().text("#headline b").startswith("✗")
+
+
+def long_a_seed_of_the_grader_gives_the_run_of_the_native_lab():
+    for seed in 10**12, 2**63 - 1:  # a JavaScript number cannot hold the second
+        assert "failure" in compare("mutual-exclusion", first_mistake("mutual-exclusion", ".py"), seed=seed)
+    page().browser.picture("page-seed", whole=False)
+    page().set("seed", 1)
 
 
 def long_the_points_are_those_of_the_native_lab():
