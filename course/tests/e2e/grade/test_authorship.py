@@ -8,6 +8,7 @@ import re
 import sys
 import tempfile
 
+from browser import visit
 from files import read, write
 from grading import column, need_sandbox
 from ordem import ROOT
@@ -99,6 +100,20 @@ def test_the_tutorials_solution_is_marked_and_a_syntax_error_does_not_compile() 
         assert marked == {"ana", "bia"}, text
         states = [rows[name]["state"] for name in ("caio", "davi", "eva", "fabio")]
         assert states == ["no_program", "no_program", "stopped", "stopped"], text
+
+
+def long_the_pages_of_a_class_fit_a_phone() -> None:
+    need_sandbox()
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, "class/ana.py", PYTHON)
+        write(folder, "class/bia.py", changed(PYTHON, "self.deferred.clear()", "pass"))
+        status, text, _ = grade(folder, quick_exercise(folder, work=1), f"{folder}/class")
+        assert status == 0, text
+
+        for page in "index", "pages/bia/index", "defence/bia":
+            browser = visit(f"file://{folder}/out/{page}.html", 360, 740)
+            assert browser.run("return document.documentElement.scrollWidth") == 360, page
+            browser.picture(f"grades-{page.split('/')[0]}")
 
 
 def long_the_order_of_functions_and_idle_functions_hide_no_copy() -> None:
