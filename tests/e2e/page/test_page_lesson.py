@@ -324,7 +324,7 @@ def long_paxos_goes_on_without_any_one_node_and_stops_without_two():
 
 
 # Tier: submission
-def long_the_main_button_refuses_to_crash_the_last_node():
+def long_the_last_node_cannot_crash_and_the_page_names_a_way_on():
     lesson = new_lesson()
     page = lesson.page
     lesson.go(4)
@@ -332,11 +332,13 @@ def long_the_main_button_refuses_to_crash_the_last_node():
         lesson.deliver_all()
         page.press(f"#lesson [data-card=node{node}] .crash")
     lesson.deliver_all()
-    assert page.text("#lesson-buttons .main") == "Crash the leader"
-    lesson.click("#lesson-buttons .main")
-    assert page.text("#lesson .tip") == "One node must keep running."
+    assert "Try again, and crash the leader first." in page.text("#lesson")
     assert len(page.texts("#lesson .card.down")) == 2 and page.browser.errors() == []
     page.browser.picture("lesson-last-node", whole=False)
+
+    assert page.text("#lesson-buttons .main") == "Try again"
+    lesson.click("#lesson-buttons .main")
+    assert page.texts("#lesson .card.down") == []
 
 
 def long_the_main_button_works_after_any_two_crashes():

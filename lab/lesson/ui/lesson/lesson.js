@@ -367,6 +367,7 @@ export class Lesson {
   #findMainAction(outcome) {
     const { result, victim } = outcome;
     const { name } = STEPS[this.step];
+    const tryAgain = { label: say("tryAgain"), perform: () => this.#start([]) };
     if (result === undefined && outcome.move === undefined) {
       return { label: say("goOn"), perform: () => this.#goOn() };
     }
@@ -376,11 +377,10 @@ export class Lesson {
     if (victim) {
       const label = say(victim === "sequencer" ? "crashSequencer" : "crashLeader");
       const [{ obstacle, perform }] = this.#findCardActions(this.#run.cluster.process(victim), outcome);
-      const refuse = () => this.stage.explain(`[data-card=${victim}] .crash`);
-      return { label, perform: obstacle === undefined ? perform : refuse };
+      return obstacle === undefined ? { label, perform } : tryAgain;
     }
     if (result === "lucky" || (result === "stop" && name === "paxos")) {
-      return { label: say("tryAgain"), perform: () => this.#start([]) };
+      return tryAgain;
     }
     return { label: say(`${name}After`), perform: () => this.#go(this.step + 1) };
   }

@@ -108,6 +108,9 @@ function describeAgreement(cluster) {
     return describeLuck(cluster);
   }
   const agreement = { result: /** @type {const} */ ("agree"), head: say("agree"), victim };
+  if (cluster.survivors().every(({ id }) => id === victim)) {
+    return { ...agreement, text: say("onlyLeader") };
+  }
   if (hasCrash) {
     return { ...agreement, text: say("replicaMayCrash") };
   }

@@ -323,6 +323,10 @@ export const LESSON_WORDS = {
     "Any replica may crash, if it does not number the writes.",
     "Qualquer réplica pode cair, desde que não numere as escritas.",
   ],
+  onlyLeader: [
+    "Only the leader runs, and one node must. Try again, and crash the leader first.",
+    "Só resta o líder, e um nó precisa continuar ativo. Tente de novo e derrube o líder primeiro.",
+  ],
   stops: ["Everything stops.", "Tudo para."],
   brokerGone: [
     "Every write must pass through the broker, and it is gone.",

@@ -51,12 +51,6 @@ export class Stage {
     this.#point(this.#floor.querySelector(":focus-visible") ?? this.root);
   }
 
-  /** Shows why a button of the stage cannot be pressed, as a click on it does.
-   * @param {string} selector */
-  explain(selector) {
-    this.#point(this.#floor.querySelector(selector) ?? this.root);
-  }
-
   #measure() {
     return new Geometry(this.#floor, this.#state);
   }
