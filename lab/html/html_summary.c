@@ -299,7 +299,8 @@ static uint32_t find_divergence(const struct drawn_run *run)
     return divergence;
 }
 
-/* Each column is [the incarnation's index, its process, its number at that process, its last place]. */
+/* Each column is [the incarnation's index, its process, its number at that process, its last place, 1 if its
+ * places are comparable]. */
 static void add_orders(const struct drawn_run *run, cJSON *out)
 {
     size_t shown = 0;
@@ -310,8 +311,9 @@ static void add_orders(const struct drawn_run *run, cJSON *out)
         const struct incarnation *incarnation = &run->history->incarnations[i];
         if (run->history->processes[incarnation->process].role == ROLE_REPLICA && run->columns[i].last > 0) {
             shown++;
-            add_numbers(list, NULL, 4,
-                        (int64_t[]){i, incarnation->process, incarnation->number, run->columns[i].last});
+            add_numbers(list, NULL, 5,
+                        (int64_t[]){i, incarnation->process, incarnation->number, run->columns[i].last,
+                                    run->columns[i].comparable});
         }
     }
 }

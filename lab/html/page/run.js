@@ -146,6 +146,13 @@ function resolveTexts(block, command) {
   command.type = textOf(block, command.type) ?? "";
 }
 
+/* Gives each command the sequence number that its events have. */
+function numberCommands(block) {
+  for (let i = 0; i < block.count; i++) {
+    if (block.command[i] >= 0 && block.seq[i] > 0) block.commands[block.command[i]].seq ??= block.seq[i];
+  }
+}
+
 /* Returns an object with an array for each column. `first` is the rank of the block's first event. A missing
  * command, cause or life is -1. */
 function readBlock(bytes, first) {
@@ -175,6 +182,7 @@ function readBlock(bytes, first) {
   block.batch = batches.map((batch) => batch.map((number) => block.commands[number - 1]));
   block.texts = readTexts(reader, textCount);
   for (const command of block.commands) resolveTexts(block, command);
+  numberCommands(block);
   return block;
 }
 
@@ -190,6 +198,13 @@ function firstAt(block, time) {
   return low;
 }
 
+/* The text by which the tables name a command: SET x="3". */
+function describeCommand(command) {
+  const key = command.key === null ? "" : ` ${command.key}`;
+  const value = command.value === null ? "" : `=${command.value}`;
+  return command.type + key + value;
+}
+
 /* ---- a run ---- */
 
 /* A run has all members of its summary, and loads its blocks of events on demand. */
@@ -199,8 +214,8 @@ class Run {
     this.blocks = summary.blocks.map(([from, to, firstPlace, lastPlace]) => {
       return { from, to, firstPlace, lastPlace };
     });
-    this.columns = summary.columns.map(([life, process, lifeNumber, lastPlace]) => {
-      return { life, process, lifeNumber, lastPlace };
+    this.columns = summary.columns.map(([life, process, lifeNumber, lastPlace, comparable]) => {
+      return { life, process, lifeNumber, lastPlace, isComparable: comparable === 1 };
     });
     this.kind = Object.fromEntries(this.kinds.map((name, index) => [name, index]));
     this.number = number;
@@ -281,12 +296,6 @@ class Run {
   /* A message of Paxos, of the chat or between rules names no command, but may be about several. */
   commandsOf(block, i) {
     return block.command[i] < 0 ? block.batch[i] : [this.commandOf(block, i)];
-  }
-
-  describeCommand(command) {
-    const key = command.key === null ? "" : ` ${command.key}`;
-    const value = command.value === null ? "" : `=${command.value}`;
-    return command.type + key + value;
   }
 
   /* ---- log lines ---- */

@@ -1,9 +1,10 @@
 /* The search field: it finds the events of all commands whose UUID, key, value or sender contains a text.
- * A write is also found as the two diagrams label it: x=3, or x = 3. */
+ * A command is also found by each label that the page gives it: x=3, x = 3, SET x="3", or its number #1. */
 
 /* `query` is in lower case. */
 function matchesQuery(command, query) {
-  const labels = [wholeLabelOf(command), writeOf(command)];
+  if (command.seq !== undefined && query === `#${command.seq}`) return true;
+  const labels = [wholeLabelOf(command), writeOf(command), describeCommand(command)];
   const texts = [command.uuid, command.key, command.value, command.sender, ...labels];
   return texts.some((text) => text !== null && text.toLowerCase().includes(query));
 }

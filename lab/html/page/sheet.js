@@ -29,7 +29,7 @@ const COLOUR_NAMES = `text muted faint line surface raised send deliver message 
 
 /* A drawing counts these things, for the tests. */
 const COUNTED = `arrows crosses repeated crashes restarts pauses waits operations marks highlighted density
-  strips cuts elected recovered labels followed sections`.split(/\s+/);
+  strips cuts elected recovered labels followed sections outages`.split(/\s+/);
 
 const clamp = (low, high, number) => Math.min(high, Math.max(low, number));
 
@@ -167,6 +167,7 @@ class Sheet {
     this.within(this.left - 6, 0, this.width + 12, this.height, () => {
       this.drawEvents();
       this.drawPauses();
+      this.drawBrokerOutages();
     });
     return this.drawn;
   }
@@ -364,15 +365,48 @@ class Sheet {
     }
   }
 
+  /* The position at which the lab has undone a kill or a pause, or else the right edge. */
+  xOfEnd(fault) {
+    const { marks, kind } = this.run;
+    const undoing = fault.kind === kind.kill ? kind.restart : kind.resume;
+    const end = marks.find((mark) => mark.kind === undoing && mark.target === fault.target && mark.t >= fault.t);
+    return end === undefined ? this.right : this.xOf(end.t);
+  }
+
+  /* RabbitMQ has no lane, so its kill or pause shades all lanes. */
+  drawBrokerOutages() {
+    const { marks, kind } = this.run;
+    const faults = marks.filter((mark) => mark.kind === kind.kill || mark.kind === kind.pause);
+    for (const fault of faults.filter(({ target }) => /^broker\d*$/.test(target))) {
+      const x1 = this.xOf(fault.t);
+      const x2 = this.xOfEnd(fault);
+      if (x2 < this.left || x1 > this.right) continue;
+      const text = word(fault.kind === kind.kill ? "broker_killed" : "broker_paused", fault.target);
+      this.drawBrokerOutage(Math.max(x1, this.left), Math.min(x2, this.right), text);
+    }
+  }
+
+  drawBrokerOutage(x1, x2, text) {
+    const bottom = this.height - AXIS_HEIGHT;
+    this.paper.fillStyle = this.palette.bad;
+    this.paper.globalAlpha = 0.12;
+    this.paper.fillRect(x1, STRIP_HEIGHT, x2 - x1, bottom - STRIP_HEIGHT);
+    this.paper.globalAlpha = 1;
+    this.setPen(this.palette.bad, 2);
+    this.segment(x1, STRIP_HEIGHT, x1, bottom);
+    const isInLeftHalf = x1 < this.left + this.width / 2;
+    const style = { font: FONTS.caption, align: isInLeftHalf ? "left" : "right" };
+    this.text(text, isInLeftHalf ? x1 + 6 : x1 - 6, bottom - 8, this.palette.bad, style);
+    this.drawn.outages++;
+  }
+
   drawPauses() {
     const { marks, kind, processes } = this.run;
     for (const pause of marks.filter((mark) => mark.kind === kind.pause)) {
       const y = this.yOf(processes.findIndex((process) => process.name === pause.target));
       if (y === null) continue;
-      const endsPause = (mark) => mark.kind === kind.resume && mark.target === pause.target;
-      const resume = marks.find((mark) => endsPause(mark) && mark.t >= pause.t);
       const x1 = this.xOf(pause.t);
-      const x2 = resume === undefined ? this.right : this.xOf(resume.t);
+      const x2 = this.xOfEnd(pause);
       if (x2 < this.left || x1 > this.right) continue;
       this.drawPause(Math.max(x1, this.left), Math.min(x2, this.right), y);
     }

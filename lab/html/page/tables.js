@@ -180,7 +180,7 @@ function stateSection(runs) {
 /* ---- delivery orders ---- */
 
 /* Shows ORDER_ROWS places at a time, with a column for each life of a replica. `run.parting` is the first
- * place at which two columns differ, or 0. */
+ * place at which two comparable columns differ, or 0. */
 class OrderTable {
   constructor(page, run) {
     Object.assign(this, { page, run });
@@ -195,17 +195,22 @@ class OrderTable {
       button({}, () => this.showFrom(this.first + ORDER_ROWS), word("later")),
     );
     if (run.parting > 0) tools.append(button({}, showParting, word("go_parting")));
-    this.element = make("div", {}, make("h3", {}, logText(run.name)), this.drawFinding(), tools, this.body);
+    const heading = make("h3", {}, logText(run.name));
+    const note = run.columns.every(({ isComparable }) => isComparable) ? "" : lead("orders_restarted");
+    this.element = make("div", {}, heading, this.drawFinding(), note, tools, this.body);
     showParting();
   }
 
   /* A missing delivery shifts a column, but does not violate total order. */
   drawFinding() {
     const { parting, verdicts, columns } = this.run;
-    if (columns.length < 2) return findingLine(word("orders_single"), false);
-    if (parting === 0) return findingLine(word("orders_same"), false);
     const isViolated = verdicts.some(({ name, outcome }) => name === "total_order" && outcome === "violated");
-    return findingLine(word(isViolated ? "orders_part" : "orders_shift", formatNumber(parting)), true);
+    if (parting > 0) {
+      return findingLine(word(isViolated ? "orders_part" : "orders_shift", formatNumber(parting)), true);
+    }
+    if (isViolated) return findingLine(word("orders_hidden"), true);
+    const compared = columns.filter(({ isComparable }) => isComparable);
+    return findingLine(word(compared.length < 2 ? "orders_single" : "orders_same"), false);
   }
 
   async showFrom(place) {
@@ -250,21 +255,24 @@ class OrderTable {
   }
 
   drawRow(place, deliveries) {
-    const row = this.run.columns.map(({ life }) => deliveries.get(`${life} ${place}`));
-    const uuids = row.filter(Boolean).map(({ command }) => command.uuid);
+    const { columns } = this.run;
+    const deliveryIn = ({ life }) => deliveries.get(`${life} ${place}`);
+    const compared = columns.filter(({ isComparable }) => isComparable).map(deliveryIn);
+    const uuids = compared.filter(Boolean).map(({ command }) => command.uuid);
     const usual = commonest(uuids);
-    const cells = row.map((delivery) => this.drawCell(delivery, usual));
+    const cells = columns.map((column) => this.drawCell(column, deliveryIn(column), usual));
     const element = tableRow(rowHeading(formatNumber(place)), ...cells);
     element.classList.toggle("differs", new Set(uuids).size > 1);
     element.classList.toggle("parting", place === this.run.parting);
     return element;
   }
 
-  drawCell(delivery, usualUuid) {
+  drawCell({ isComparable }, delivery, usualUuid) {
     if (delivery === undefined) return make("td", { className: "empty" });
     const { command, rank } = delivery;
     const show = () => this.page.showEvent(this.run, rank);
-    const content = button({ className: "plain" }, show, logText(this.run.describeCommand(command)));
+    const content = button({ className: "plain" }, show, logText(describeCommand(command)));
+    if (!isComparable) return make("td", { className: "apart" }, content);
     return make("td", { className: command.uuid === usualUuid ? "" : "odd" }, content);
   }
 }

@@ -108,11 +108,11 @@ function proofGaps(run, evidence) {
  * identifies it. `write` is its name in a sequence diagram. */
 function isSameCommand(followed, run, command) {
   if (followed.run === run) return followed.number === command.number;
-  return followed.description === run.describeCommand(command);
+  return followed.description === describeCommand(command);
 }
 
 function followedOf(run, command) {
-  return { run, number: command.number, description: run.describeCommand(command), write: writeOf(command) };
+  return { run, number: command.number, description: describeCommand(command), write: writeOf(command) };
 }
 
 function freeColour(followed) {

@@ -329,6 +329,36 @@ def long_a_missing_delivery_is_not_shown_as_another_order():
     assert "opposite" in browser.run("return document.querySelector('#orders .finding').innerText")
 
 
+def long_the_deliveries_after_a_restart_are_not_compared_by_their_places():
+    def life(node, start_us, numbers):
+        lines = [log_line(start_us, node, "start", part="parte2"), log_line(start_us + 1, node, "ready")]
+        return lines + [
+            log_line(100 * number + 10, node, "deliver", **set_command(number)) for number in numbers
+        ]
+
+    sends = [log_line(100 * number, "node1", "send", **set_command(number)) for number in (1, 2, 3)]
+    path = write_logs(
+        "restarted",
+        node1=sorted(life("node1", 0, (1, 2, 3)) + sends),
+        node2=life("node2", 0, (1,)) + life("node2", 250, (3,)),
+    )
+
+    browser = open_report(report("restarted", path))
+    assert "same order" in browser.run("return document.querySelector('#orders .finding').innerText")
+    assert browser.run("return document.querySelectorAll('#orders :is(.differs, .odd)').length") == 0
+    assert browser.run("return document.querySelector('#orders .apart').innerText") == 'SET x="3"'
+
+
+def long_the_kill_of_the_broker_is_drawn():
+    lines = [log_line(0, "node1", event, part="parte2") for event in ("start", "ready")]
+    lines += [log_line(us, "node1", event, **set_command(1)) for us, event in ((10, "send"), (90, "deliver"))]
+    faults = [log_line(us, "lab", event, target="broker") for us, event in ((30, "kill"), (60, "restart"))]
+
+    browser = open_report(report("broker", write_logs("broker", node1=lines, lab=faults)))
+    show_all(browser)
+    assert drawn(browser)["outages"] == 1
+
+
 def long_held_commands_and_partitions_are_drawn():
     """A synthetic log: the second command arrives first and is held back; then node2 is cut off."""
     events = [
@@ -459,6 +489,19 @@ def long_the_search_finds_a_write_by_its_label_and_counts_the_hits():
         browser.picture("search", whole=False)
         browser.click(step)
         assert browser.run(read_status) == f"{status} of {count}"
+
+
+def long_the_search_finds_a_number_and_a_command_as_the_tables_name_it():
+    lines = [log_line(0, "node1", event, part="parte3") for event in ("start", "ready")]
+    for seq in 1, 10:
+        lines.append(log_line(10 * seq, "node1", "send", **set_command(seq)))
+        lines.append(log_line(10 * seq + 1, "node1", "deliver", **set_command(seq), seq=seq))
+    path = report("numbered", write_logs("numbered", node1=lines))
+
+    for query in "#1", 'SET x="10"':
+        browser = open_report(path)
+        browser.type("#search", query)
+        wait_until(lambda: browser.run("return window.ordem.found") == 2, f"one command for {query}")
 
 
 def long_the_dash_in_the_list_of_counterexamples_shows_none():
