@@ -61,13 +61,14 @@ void sentence_reword(const char *pattern, const char *wording, struct text sente
     sentence_fill(wording, holes, buffer_add_text, out);
 }
 
-void sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out)
+bool sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out)
 {
     for (; *patterns != NULL; patterns++) {
         if (sentence_matches(*patterns, sentence)) {
             sentence_reword(*patterns, gettext(*patterns), sentence, out);
-            return;
+            return true;
         }
     }
     buffer_add_text(out, sentence);
+    return false;
 }

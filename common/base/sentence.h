@@ -20,7 +20,8 @@ void sentence_fill(const char *pattern, const struct text holes[SENTENCE_HOLES_M
 /* Appends `wording`, whose holes get the texts that the sentence has in those of the matching `pattern`. */
 void sentence_reword(const char *pattern, const char *wording, struct text sentence, struct buffer *out);
 
-/* Appends the sentence in the user's language. It stays as it is if it matches no pattern. */
-void sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out);
+/* Appends the sentence in the user's language. If it matches no pattern, it stays as it is, and the result is
+ * false. */
+bool sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out);
 
 #endif

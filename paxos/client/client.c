@@ -153,7 +153,7 @@ void client_remember(struct client_process *client, const char *from,
     add_json(out, "data", operation->data);
     buffer_add_format(out, ",\"stale\":%s,\"status\":%d,\"result\":", operation->stale ? "true" : "false",
                       answer->status);
-    client_answer_write(out, answer, ANSWER_BRIEF, &client->object);
+    client_write_result(client, answer, ANSWER_BRIEF, out);
     buffer_add_char(out, '}');
     client_history_add(&client->history, buffer_text(out));
 }

@@ -101,6 +101,17 @@ void client_send(const struct client_call *call);
 void client_remember(struct client_process *client, const char *from,
                      const struct client_operation *operation, const struct cluster_answer *answer);
 
+/* ---- client_cause.c ---- */
+
+/* Appends the cause that a proposer's refusal names, in the user's language. Returns false if the cause is
+ * not one that it knows; it then appends the cause untranslated. */
+bool client_cause_add(struct text refusal, struct buffer *out);
+
+/* Appends an answer as the JSON object that the page gets. After a failure with a known cause, the members
+ * "cause" and "causeInPortuguese" name it. */
+void client_write_result(struct client_process *client, const struct cluster_answer *answer,
+                         enum answer_form form, struct buffer *out);
+
 /* ---- client_prompt.c ---- */
 
 /* Starts reading standard input. `name` is shown before "> ". Without standard input the prompt's source is

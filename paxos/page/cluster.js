@@ -204,6 +204,8 @@ class Cluster {
     if (name !== null && this.lastLeader !== null && name !== this.lastLeader) {
       this.showChange(word("leader_now", name, now, this.lastLeader));
       this.highlight(this.tiles.get(name).element);
+    } else if (name !== null && name === this.lastLeader && !this.hasLeader) {
+      this.showChange(word("leader_again", name, now));
     } else if (name === null && this.hasLeader) {
       this.showChange(word("leader_until", this.lastLeader, now));
     }

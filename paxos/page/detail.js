@@ -37,7 +37,8 @@ class Detail {
 
   show(status, logs) {
     if (status.status !== 200) {
-      this.body.replaceChildren(make("p", {className: "bad"}, status.body.error ?? word("down")));
+      const text = status.status === NO_ANSWER ? word("no_client") : word("no_member", this.name);
+      this.body.replaceChildren(make("p", {className: "bad"}, text));
       return;
     }
     const {peers = [], ...facts} = status.body;

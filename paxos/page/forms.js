@@ -8,24 +8,22 @@ function field(label, id, properties) {
 /* ---- one operation ---- */
 
 function describeCost({latencyUs, tries}) {
+  if (!isNumber(latencyUs)) return "";
   if (tries > 1) return word("took", formatTime(latencyUs), formatNumber(tries));
   return word("took_one", formatTime(latencyUs));
 }
 
-function describeDecision({instanceId, proposerId, ageMs}) {
-  let heading = word("answered");
-  if (isNumber(instanceId)) heading = word("decided", formatNumber(instanceId), proposerId);
-  if (isNumber(ageMs)) heading += `, ${word("old", formatTime(ageMs * 1000))}`;
-  return heading;
+/* A read takes no instance. Its answer names the last one that it has seen, which any leader may have decided. */
+function describeSuccess(operation, {instanceId, proposerId, ageMs}) {
+  const heading = word(operation === "SET" ? "decided" : "state_after", formatNumber(instanceId), proposerId);
+  return isNumber(ageMs) ? `${heading}, ${word("old", formatTime(ageMs * 1000))}` : heading;
 }
 
 /* Returns the texts that OperationForm.show displays. */
-function describeResult(status, result) {
+function describeResult(operation, status, result) {
   const cost = describeCost(result);
-  if (status < 200 || status >= 300) {
-    return {bad: true, heading: word("refused"), text: String(result.error ?? status), cost};
-  }
-  const heading = describeDecision(result);
+  if (!isSuccess(status)) return {bad: true, ...describeFailure(operation, status, result), cost};
+  const heading = describeSuccess(operation, result);
   if ("snapshot" in result) return {heading, text: JSON.stringify(result.snapshot, null, 1), cost};
   if (!("value" in result)) return {heading, text: "", cost};
   const {resource, value, version} = result;
@@ -40,6 +38,16 @@ function form(action, ...children) {
     action();
   };
   return make("form", {onsubmit}, ...children);
+}
+
+/* Sends the request of a form, unless its buttons wait for another one; it then returns null. Unlike a
+ * disabled button, a waiting one keeps the focus. */
+async function askOnce(buttons, path, body) {
+  if (buttons.some((button) => button.ariaDisabled === "true")) return null;
+  for (const button of buttons) button.ariaDisabled = "true";
+  const answer = await ask("POST", path, body);
+  for (const button of buttons) button.ariaDisabled = null;
+  return answer;
 }
 
 class OperationForm {
@@ -75,11 +83,10 @@ class OperationForm {
     if (operation !== "PRINT") body.resource = this.resource.input.value;
     if (operation === "SET") body.data = this.value.input.value;
     if (operation !== "SET" && this.stale.checked) body.stale = true;
-    for (const button of this.buttons) button.disabled = true;
     this.answer.replaceChildren(make("p", {className: "note"}, word("asking")));
-    const {status, body: result} = await ask("POST", "operation", body);
-    for (const button of this.buttons) button.disabled = false;
-    this.show(describeResult(status, result));
+    const answer = await askOnce(this.buttons, "operation", body);
+    if (answer === null) return;
+    this.show(describeResult(operation, answer.status, answer.body));
     this.watch().hurry();
   }
 
@@ -87,7 +94,7 @@ class OperationForm {
     const note = isNumber(version) ? `${cost} · ${word("version")} ${formatNumber(version)}` : cost;
     this.answer.classList.toggle("bad", bad);
     this.answer.replaceChildren(make("p", {className: "told"}, heading));
-    if (text !== "") this.answer.append(make("pre", {}, text));
+    if (text !== "") this.answer.append(make(bad ? "p" : "pre", {}, text));
     this.answer.append(make("p", {className: "note"}, note));
   }
 }
@@ -96,6 +103,11 @@ class OperationForm {
 
 const SAMPLE_MS = 300; /* a shorter interval gives no reliable rate */
 const CURVE = {width: 300, height: 56, points: 60};
+
+/* The second half of a double click on "Start" would hit "Stop". */
+function ignoreSecondClick(event) {
+  if (event.detail > 1) event.preventDefault();
+}
 
 class LoadForm {
   constructor(watch) {
@@ -109,7 +121,7 @@ class LoadForm {
       size: number("size", 16, 1, 65536),
       operations: number("operations", 0, 0, 1e12),
     };
-    this.button = make("button", {type: "submit", id: "load"}, word("start"));
+    this.button = make("button", {type: "submit", id: "load", onclick: ignoreSecondClick}, word("start"));
     this.trouble = make("p", {className: "note bad"});
     this.figures = make("dl", {className: "figures", id: "figures"});
     this.curve = svg("polyline", {class: "curve"});
@@ -149,13 +161,21 @@ class LoadForm {
   }
 
   async startOrStop() {
-    const request = this.running ? ask("POST", "stop", {}) : ask("POST", "start", this.readSettings());
-    const {status, body} = await request;
-    setText(this.trouble, status === 200 ? "" : String(body.error ?? status));
+    const [path, settings] = this.running ? ["stop", {}] : ["start", this.readSettings()];
+    const answer = await askOnce([this.button], path, settings);
+    if (answer === null) return;
+    const {status, body} = answer;
+    if (isSuccess(status)) {
+      this.update({load: body});
+    } else {
+      setText(this.trouble, status === CONFLICT ? word("load_ending") : explainCause(status, body));
+    }
     this.watch().hurry();
   }
 
   update({load}) {
+    const isEnding = !load.running && load.inFlight > 0;
+    if (!isEnding) setText(this.trouble, "");
     this.running = load.running;
     setText(this.button, word(load.running ? "stop" : "start"));
     this.button.classList.toggle("on", load.running);
@@ -193,7 +213,7 @@ class LoadForm {
   showSettings(load) {
     const settings = {...load, read_share: load.readShare * 100};
     for (const [name, {input}] of Object.entries(this.fields)) {
-      input.disabled = load.running;
+      input.readOnly = load.running;
       if (load.running) input.value = Math.round(settings[name]);
     }
   }

@@ -14,15 +14,19 @@ function describeRequest({operation, resource, data}) {
   return parts.filter((text) => text !== "").join(" ");
 }
 
-function describeAnswer(result) {
+function describeAnswer({operation, status, result}) {
+  if (!isSuccess(status)) {
+    const {heading, text} = describeFailure(operation, status, result);
+    return `${heading}. ${text}`;
+  }
   const value = "snapshot" in result ? result.snapshot : result.value;
   return value === undefined ? "✓" : formatValue(value);
 }
 
 function operationRow(item) {
   const {ts, from, status, result} = item;
-  const good = status >= 200 && status < 300;
-  const answer = good ? describeAnswer(result) : String(result.error ?? status);
+  const good = isSuccess(status);
+  const answer = describeAnswer(item);
   return make(
     "tr",
     {className: good ? "" : "bad"},

@@ -4,7 +4,13 @@ const POLL_MS = 1000;
 const TIMEOUT_MS = 15000;
 const HURRY_MS = 200; /* the pause until the client has polled every member once */
 
-/* Sends a request and returns {status, body}. The status is 0 if no valid answer arrives. */
+/* Statuses of an answer. */
+const NO_ANSWER = 0;
+const CONFLICT = 409;
+const TOO_LARGE = 413;
+const TIMED_OUT = 504;
+
+/* Sends a request and returns {status, body}. The status is NO_ANSWER if no valid answer arrives. */
 async function ask(method, path, body) {
   try {
     const request = {method, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS)};
@@ -14,9 +20,31 @@ async function ask(method, path, body) {
     }
     const reply = await fetch(path, request);
     return {status: reply.status, body: await reply.json()};
-  } catch (error) {
-    return {status: 0, body: {error: String(error.message ?? error)}};
+  } catch {
+    return {status: NO_ANSWER, body: {}};
   }
+}
+
+const isSuccess = (status) => status >= 200 && status < 300;
+
+/* Why an operation has failed, in the reader's language; or "" if the client knows no cause. */
+function explainCause(status, result) {
+  if (status === NO_ANSWER) return word("no_client");
+  const cause = language === "en" ? result.cause : result.causeInPortuguese;
+  if (cause !== undefined) return word("cause", cause);
+  if (status === TOO_LARGE) return word("too_large");
+  return status < 500 ? word("cause", result.error) : ""; /* the forms send no such request */
+}
+
+/* Returns {heading, text} for a failed operation. A write that got no final answer may still take effect. */
+function describeFailure(operation, status, result) {
+  const isWrite = ["SET", "WRITE"].includes(operation.toUpperCase());
+  const cause = explainCause(status, result);
+  if (isWrite && (status === TIMED_OUT || status === NO_ANSWER)) {
+    return {heading: word("uncertain"), text: `${word("uncertain_write")} ${cause}`.trim()};
+  }
+  const outcome = status >= 500 ? word(isWrite ? "unwritten" : "unread") : "";
+  return {heading: word("refused"), text: `${outcome} ${cause}`.trim()};
 }
 
 /* Polls the cluster once a second while the page is visible, and passes on the changes. */

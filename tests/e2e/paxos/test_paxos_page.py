@@ -151,7 +151,8 @@ def long_a_value_written_on_one_page_is_read_on_another():
     browser = open_page(cluster.clients[1])
     fill(browser, resource="greeting")
     browser.click("#read")
-    answer(browser, "greeting = olá", "version")
+    assert "Decided" not in answer(browser, "greeting = olá", "version", "The state after instance")
+    assert browser.run("return document.activeElement.id") == "read"
     browser.click("#read_all")
     answer(browser, '"greeting": "olá"')
     fill(browser, resource="nothing here")
@@ -249,6 +250,78 @@ def long_the_page_shows_a_dead_leader_and_its_successor():
         lambda: all("up" in tile(browser, a.name)[0] for a in acceptors), "the acceptors' tiles to show up"
     )
     cluster.leader()
+
+
+def small_cluster(timeout_seconds):
+    cluster = Cluster(proposers=1, acceptors=1, learners=1, clients=1)
+    cluster.clients[0].start("--timeout", str(timeout_seconds))
+    return cluster
+
+
+def long_a_write_without_an_answer_has_an_unknown_outcome():
+    with small_cluster(3) as cluster:
+        cluster.start().leader()
+        browser = open_page(cluster.clients[0])
+        cluster.proposers[0].pause()  # the kernel still takes the request
+        browser.click("#write")
+        assert "not" not in answer(browser, "Outcome unknown", "may have taken effect")
+        assert browser.run("return document.activeElement.id") == "write"
+        wait_until(lambda: "Outcome unknown" in text(browser, "#history"), "the entry in the history")
+        browser.picture("paxos-unknown")
+
+        cluster.proposers[0].kill()
+        browser.click("#write")
+        answer(browser, "Not done", "nothing was written")
+        wait_until(
+            lambda: text(browser, "#leader") == "No leader: no proposer answers",
+            lambda: text(browser, "#leader"),
+        )
+        assert " led until " in text(browser, "#change")
+        browser.picture("paxos-no-proposer")
+
+        cluster.start()
+        wait_until(
+            lambda: "proposer-1 leads again" in text(browser, "#change"), lambda: text(browser, "#change")
+        )
+
+
+def long_a_failure_is_explained_in_the_readers_language():
+    with small_cluster(3) as cluster:
+        client = cluster.clients[0]
+        cluster.start().leader()
+        browser = open_page(client, language="pt")
+        fill(browser, resource="")
+        browser.click("#write")
+        assert "must" not in answer(browser, "Não foi feito", "Causa: resource", "deve ter")
+
+        cluster.acceptors[0].kill()
+        wait_until(lambda: leader_on_page(browser) == [], "the leader steps down")
+        fill(browser, resource="x")
+        browser.click("#write")
+        assert "proposed" not in answer(browser, "Causa: sem resposta de acceptor-1")
+        browser.picture("paxos-cause")
+
+        client.kill()
+        browser.click("#write")
+        answer(browser, "Resultado desconhecido", "O cliente que serve esta página não responde.")
+        browser.click("#load")
+        wait_until(lambda: "não responde" in text(browser, ".note.bad"), lambda: text(browser, ".note.bad"))
+        browser.picture("paxos-dead-client")
+
+
+def long_a_double_click_starts_one_load():
+    client = shared_cluster().clients[1]
+    browser = open_page(client)
+    wait_until(lambda: client.status()["inFlight"] == 0, "the end of an earlier load")
+    second_click = "document.getElementById('load').dispatchEvent(new MouseEvent('click', {detail: 2, cancelable: true}))"
+    browser.run(f"document.getElementById('load').click(); {second_click}")
+    wait_until(lambda: text(browser, "#load") == "Stop", "the button Stop")
+    browser.run(second_click)
+    wait_until(
+        lambda: browser.run("return document.getElementById('load').ariaDisabled") is None, "an answer"
+    )
+    assert client.status()["running"] and text(browser, ".note.bad") == "" and browser.errors() == []
+    client.post("/stop", {})
 
 
 def long_the_page_starts_and_stops_a_load():

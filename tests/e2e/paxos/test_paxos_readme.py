@@ -182,6 +182,7 @@ def follow_recipe(cluster, kills):
         return next((number for number in (1, 2) if cluster.answers(8000 + number, "/leader-status")), None)
 
     wait_until(leader, "a leader")
+    wait_until(lambda: cluster.answers(8501, "/"), "the page")
     subprocess.run(client, input=b"SET x 1\nGET x\nEXIT\n", capture_output=True, check=True, **shell)
     wait_until(
         lambda: all(cluster.answers(port, "/resource/x?stale=true") for port in (8201, 8202)), "both learners"
@@ -198,8 +199,9 @@ def follow_recipe(cluster, kills):
 
 def test_the_recipe_gets_a_verdict_twice_and_after_a_kill():
     with Cluster() as cluster:
-        cluster.held += hold_ports(1)
-        cluster.ports[8002] = cluster.held[-1].getsockname()[1]
+        for page_port in 8002, 8401, 8501:
+            cluster.held += hold_ports(1)
+            cluster.ports[page_port] = cluster.held[-1].getsockname()[1]
         os.mkdir(os.path.join(cluster.folder, "build"))
         for kills in (False, False, True):
             done = follow_recipe(cluster, kills)
