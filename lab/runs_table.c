@@ -35,11 +35,6 @@ struct run_summary {
 
 /* ---- one run ---- */
 
-static bool has_file(const struct run_lines *run, size_t source)
-{
-    return run->files[source].first.offset != run->files[source].end;
-}
-
 /* Returns the run's only file, or the folder of its files. Returns "" if they are in several folders. */
 static const char *find_home(const struct log_sources *sources, const struct run_lines *run,
                              char home[PATH_MAX])
@@ -49,7 +44,7 @@ static const char *find_home(const struct log_sources *sources, const struct run
 
     home[0] = '\0';
     for (uint32_t i = 0; i < sources->count; i++) {
-        if (!has_file(run, i)) {
+        if (file_part_is_empty(run->files[i])) {
             continue;
         }
         const char *own = dirname(PATH_OF("%s", sources->items[i].path));

@@ -8,7 +8,7 @@
 
 #include "lab/history/history.h"
 
-/* The part of a file that holds the lines of one run. It is empty if `end` is the offset of `first`. */
+/* The part of a file that holds the lines of one run. */
 struct file_part {
     struct line_place first;
     uint64_t end;  /* an offset, or UINT64_MAX */
@@ -18,6 +18,11 @@ struct file_part {
 static inline struct file_part file_part_whole(void)
 {
     return (struct file_part){.first.number = 1, .end = UINT64_MAX};
+}
+
+static inline bool file_part_is_empty(struct file_part part)
+{
+    return part.first.offset == part.end;
 }
 
 /* Where the lines of one run are. */

@@ -11,21 +11,27 @@ static size_t count_units(const struct log_sources *sources)
     return sources->arguments > 1 ? sources->arguments : sources->count;
 }
 
-static bool is_in_unit(const struct log_sources *sources, size_t source, size_t unit)
+static size_t unit_of(const struct log_sources *sources, size_t source)
 {
-    return unit == (sources->arguments > 1 ? sources->items[source].argument : source + 1);
+    return sources->arguments > 1 ? sources->items[source].argument : source + 1;
 }
 
 /* ---- what the history of all files shows ---- */
 
-/* True if some process has started in two files, or if its name has clashed. */
-static bool repeats_names(const struct history *history)
+static bool has_clash(const struct history *history)
+{
+    for (size_t p = 0; p < history->process_count; p++) {
+        if (history->processes[p].source == HISTORY_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool restarts_in_other_file(const struct history *history)
 {
     for (size_t p = 0; p < history->process_count; p++) {
         const struct process *process = &history->processes[p];
-        if (process->source == HISTORY_NONE) {
-            return true;
-        }
         if (process->incarnation_count > 1 &&
             history->events[process->events[0]].place.source != process->source) {
             return true;
@@ -41,7 +47,7 @@ static bool may_be_groups(const struct log_sources *sources, const struct histor
         size_t files = 0;
         bool has_several_nodes = false;
         for (size_t i = 0; i < sources->count; i++) {
-            if (is_in_unit(sources, i, unit)) {
+            if (unit_of(sources, i) == unit) {
                 files++;
                 has_several_nodes |= sources->items[i].has_several_nodes;
             }
@@ -50,7 +56,36 @@ static bool may_be_groups(const struct log_sources *sources, const struct histor
             return false;
         }
     }
-    return count_units(sources) > 1 && !all->rotated && repeats_names(all);
+    return count_units(sources) > 1 && !all->rotated && (has_clash(all) || restarts_in_other_file(all));
+}
+
+static bool spans_units(const struct log_sources *sources, const struct run_lines *run)
+{
+    size_t unit = 0;
+
+    for (size_t i = 0; i < sources->count; i++) {
+        if (file_part_is_empty(run->files[i])) {
+            continue;
+        }
+        if (unit != 0 && unit != unit_of(sources, i)) {
+            return true;
+        }
+        unit = unit_of(sources, i);
+    }
+    return false;
+}
+
+/* True if the history has kept the units apart, as it does if each group stopped before the next one started.
+ */
+static bool are_apart(const struct log_sources *sources, const struct history *all,
+                      const struct history_runs *runs)
+{
+    for (size_t i = 0; i < runs->count; i++) {
+        if (spans_units(sources, &runs->items[i])) {
+            return false;
+        }
+    }
+    return !has_clash(all);
 }
 
 /* ---- what the history of each unit shows ---- */
@@ -96,7 +131,7 @@ static void survey_unit(struct survey *survey, const struct history *history, bo
 static void keep_unit(const struct log_sources *sources, size_t unit, struct file_part *files)
 {
     for (size_t i = 0; i < sources->count; i++) {
-        if (!is_in_unit(sources, i, unit)) {
+        if (unit_of(sources, i) != unit) {
             files[i] = (struct file_part){0};
         }
     }
@@ -128,17 +163,23 @@ static int add_unit(struct log_sources *sources, size_t unit, struct survey *sur
 int log_sources_find_runs(struct log_sources *sources, const struct history *all, struct history_runs *runs,
                           struct error *error)
 {
-    struct survey survey = {.has_fragment = !may_be_groups(sources, all)};
+    struct history_runs of_units = {0};
+    struct survey survey = {0};
     int code = 0;
 
+    history_find_runs(all, sources->count, runs);
+    if (!may_be_groups(sources, all) || are_apart(sources, all, runs)) {
+        return 0;
+    }
     for (size_t unit = 1; code == 0 && !survey.has_fragment && unit <= count_units(sources); unit++) {
-        code = add_unit(sources, unit, &survey, runs, error);
+        code = add_unit(sources, unit, &survey, &of_units, error);
     }
     if (!survey.has_fragment && (survey.parts.count > 1 || !survey.has_continued)) {
-        memory_sort(runs->items, runs->count, sizeof *runs->items);
-    } else {
+        memory_sort(of_units.items, of_units.count, sizeof *of_units.items);
         history_runs_free(runs);
-        history_find_runs(all, sources->count, runs);
+        *runs = of_units;
+    } else {
+        history_runs_free(&of_units);
     }
     names_free(&survey.replicas);
     names_free(&survey.parts);

@@ -72,8 +72,10 @@ static struct text find_event(struct text text)
 /* True where an object or a line of version 1 begins. A later time is one of its values. */
 static bool begins_other_form(struct text text)
 {
-    return has_shape(text, "{\"") || has_shape(text, "{'") || has_shape(text, "{ ") ||
-           has_shape(text, " [node=");
+    if (text_skip(&text, "{")) {
+        return text.length > 0 && strchr("\"' ", text.bytes[0]) != NULL;
+    }
+    return text_skip(&text, " [node=");
 }
 
 /* A prefix may also begin with a time and two words, as in "10:00:00.123 node1 stdout". So a later beginning
