@@ -60,19 +60,26 @@ static const char *find_home(const struct log_sources *sources, const struct run
     return home;
 }
 
-/* A run is called after its file or its folder, unless it shares that with another run. */
+/* A run is called after its file or its folder, and numbered if that has several. If all runs are in one
+ * place, only their numbers tell them apart. */
 static void name_run(struct run_summary *run, const struct log_sources *sources,
                      const struct history_runs *runs, size_t number)
 {
     char own_room[PATH_MAX];
     char other_room[PATH_MAX];
     const char *home = find_home(sources, &runs->items[number], own_room);
-    bool is_unique = home[0] != '\0';
+    size_t sharing = 0;
+    size_t place = 0; /* among the runs that share the home, from 1 */
 
-    for (size_t i = 0; is_unique && i < runs->count; i++) {
-        is_unique = i == number || strcmp(find_home(sources, &runs->items[i], other_room), home) != 0;
+    for (size_t i = 0; i < runs->count; i++) {
+        if (strcmp(find_home(sources, &runs->items[i], other_room), home) == 0) {
+            sharing++;
+            place += i <= number;
+        }
     }
-    const char *name = is_unique ? home : STRING_OF(_("run %zu"), number + 1);
+    const char *numbered = sharing > 1 ? STRING_OF("%s (%zu)", home, place) : home;
+    bool is_telling = home[0] != '\0' && sharing < runs->count;
+    const char *name = is_telling ? numbered : STRING_OF(_("run %zu"), number + 1);
     text_copy(run->name, sizeof run->name, text_cut(text_of(name), sizeof run->name - 1));
 }
 

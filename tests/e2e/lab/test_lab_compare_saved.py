@@ -273,6 +273,12 @@ def test_two_runs_share_the_screen_of_the_manual():
         assert "Run 2 of 2" in "\n".join(at_terminal("compare", "--all", *paths))
 
 
+def test_a_column_names_its_file_even_if_that_has_two_runs():
+    with scratch_folder() as folder:
+        paths = save_files(folder, one=saved(screens(), screens(11)), two=saved(screens(12)))
+        assert at_terminal("compare", *paths)[0].split() == "one.log (1) one.log (2) two.log".split()
+
+
 def test_many_runs_fit_one_screen_that_shows_the_worst():
     runs = [lose_last_write(screens(10, ("1", "long " * 100)))] + [
         screens(minute) for minute in range(11, 19)
