@@ -12,7 +12,7 @@
 /* Ordem's own solutions in a copy of the repository, of this version or an earlier one. */
 #define NO_SOLUTIONS "*/scenes/programs/* */examples/languages/* */docs/languages/*"
 
-#define SHORT_PROGRAMS "*/parte[1-5]-*/short.c */paxos/short.c */paxos/short/short.c"
+#define SHORT_PROGRAMS "*/parte[1-5]-*/short.c */paxos/*short.c"
 
 /* ---- choosing the solution ---- */
 

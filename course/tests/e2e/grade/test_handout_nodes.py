@@ -9,6 +9,7 @@ import re
 import shutil
 import sys
 import tempfile
+import urllib.parse
 import zipfile
 
 from files import read, write
@@ -59,7 +60,7 @@ def check_html(page: pathlib.Path) -> None:
         target = page.parent / path if path else page
         assert target.exists() and not re.fullmatch(r"(docs/)?[\w.-]+\.md", path), (page, path)
         if anchor and not path:
-            assert f'id="{anchor}"' in text, (page, anchor)
+            assert f'id="{urllib.parse.unquote(anchor)}"' in text, (page, anchor)
     prose = re.sub(r"(?s)<(pre|code|style)>.*?</\1>", "", text)
     assert not re.search(r"(?m)`|\*\*|\]\(|^#|^\|", prose), (page, prose)
 
@@ -304,7 +305,11 @@ def test_a_teachers_page_becomes_html_with_nested_lists_anchors_and_links():
         options = "--solution", "none", "--language", "python", "--out", f"{folder}/out"
         status, out, errors = lab("handout", exercise, *options)
         assert status == 0, out + errors
-        html = zipfile.ZipFile(f"{folder}/out/stamps.zip").read("stamps/docs/TASK.html").decode()
+        html = (
+            zipfile.Path(f"{folder}/out/stamps.zip")
+            .joinpath("stamps", "docs", "TASK.html")
+            .read_text("utf-8")
+        )
 
     assert '<h1 id="crashes-and-time--more">' in html and re.search(r"<li>one\s*<ul>\s*<li>inner", html), html
     assert "<p>A List&lt;String&gt;, <code>&lt;!-- code --&gt;</code>" in html, html

@@ -47,8 +47,12 @@ def without_sandbox(folder: str) -> dict[str, str]:
 def test_a_contained_program_runs_in_the_sandbox_or_only_with_unsafe() -> None:
     need_sandbox()
     with scratch_folder() as folder:
-        code = f'#include "ordem.h"\n#include <sys/stat.h>\nvoid on_start(void) {{ mkdir("{folder}/mark", 0700); }}'
-        lines = "".join(f"| {line}\n" for line in code.splitlines())
+        code = (
+            '#include "ordem.h"',
+            "#include <sys/stat.h>",
+            f'void on_start(void) {{ mkdir("{folder}/mark", 0700); }}',
+        )
+        lines = "".join(f"| {line}\n" for line in code)
         scene = write(folder, "run.scene", f"{HEAD}program stamps.c\n{lines}{STEPS}")
 
         status, text = play(folder, scene)
