@@ -169,6 +169,35 @@ static void the_last_instant_before_a_crash_is_not_judged(void **state)
     }
 }
 
+static void hold_line(struct made_logs *made, const char *fault)
+{
+    made_line(made, "node3", "fault", ",\"fault\":\"%s\",\"message_uuid\":\"00000000-0000-4000-8000-%012u\"",
+              fault, unnumbered[0].number);
+}
+
+static void a_message_that_is_held_at_a_crash_was_not_delivered(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    for (int is_released = 0; is_released < 2; is_released++) {
+        made_start_all(&made, "parte1");
+        made_wait_ms(&made, 500);
+        made_send(&made, "node1", &unnumbered[0]);
+        made_deliver(&made, "node1", &unnumbered[0]);
+        made_deliver(&made, "node2", &unnumbered[0]);
+        hold_line(&made, "hold");
+        if (is_released) {
+            hold_line(&made, "release");
+        }
+        made_lab(&made, "kill", "node3");
+        made_start(&made, "node3", "parte1", "node");
+        made_stop_all(&made);
+        made_expect(&made, GUARANTEE_DELIVERY, is_released ? OUTCOME_UNKNOWN : OUTCOME_VIOLATED);
+        made_end(&made);
+    }
+}
+
 static void a_node_that_leaves_properly_is_owed_nothing_until_it_is_back(void **state)
 {
     (void)state;
@@ -315,6 +344,7 @@ UNIT_MAIN(cmocka_unit_test(a_node_killed_for_good_owes_nothing),
           cmocka_unit_test(an_acknowledged_command_is_owed_even_without_its_send_line),
           cmocka_unit_test(the_command_of_a_crashed_sender_must_reach_all_nodes_or_none),
           cmocka_unit_test(the_last_instant_before_a_crash_is_not_judged),
+          cmocka_unit_test(a_message_that_is_held_at_a_crash_was_not_delivered),
           cmocka_unit_test(a_node_that_leaves_properly_is_owed_nothing_until_it_is_back),
           cmocka_unit_test(a_command_in_transit_when_a_node_left_is_not_judged),
           cmocka_unit_test(a_kill_after_a_stop_excuses_no_loss),
