@@ -178,6 +178,46 @@ static void servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one(void *
     made_end(&made);
 }
 
+/* server1 stores a write alone. The others begin a later epoch, in which another write gets its seq. */
+static void an_old_primary_may_still_drop_a_write_while_the_group_runs(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    begin(&made);
+    made_invoke(&made, "client1", &again);
+    accept_write(&made, "server1", &again);
+    made.epoch = 130;
+    accept_write(&made, "server2", &other);
+    made_deliver(&made, "server3", &other);
+    made_expect(&made, GUARANTEE_EQUAL, OUTCOME_UNKNOWN);
+
+    made_deliver(&made, "server1", &other); /* it follows the new primary, but has dropped nothing */
+    made_expect(&made, GUARANTEE_EQUAL, OUTCOME_VIOLATED);
+    made_end(&made);
+}
+
+static void a_write_on_the_disks_of_killed_servers_is_lost_only_in_a_later_epoch(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    begin(&made);
+    made_invoke(&made, "client1", &again);
+    accept_write(&made, "server1", &again);
+    made_deliver(&made, "server2", &again);
+    made_complete(&made, "client1", &again, "ok", NULL);
+    made_lab(&made, "kill", "server1");
+    made_lab(&made, "kill", "server2");
+    made_wait_ms(&made, 1000);
+    made_line(&made, "server3", "elect", ",\"state\":\"waits\"");
+    made_expect(&made, GUARANTEE_KEPT, OUTCOME_UNKNOWN);
+
+    made_line(&made, "server3", "elect", ",\"state\":\"leads\",\"epoch\":195");
+    made_expect_violated(&made, GUARANTEE_KEPT, "server3 ends without it");
+    made_end(&made);
+}
+
 static void an_acknowledged_write_that_no_server_logged_is_lost(void **state)
 {
     (void)state;
@@ -644,6 +684,8 @@ UNIT_MAIN(cmocka_unit_test(a_good_run_holds),
           cmocka_unit_test(a_server_that_stops_behind_a_partition_has_lost_nothing),
           cmocka_unit_test(servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one),
           cmocka_unit_test(the_processes_of_one_run_share_one_clock),
+          cmocka_unit_test(an_old_primary_may_still_drop_a_write_while_the_group_runs),
+          cmocka_unit_test(a_write_on_the_disks_of_killed_servers_is_lost_only_in_a_later_epoch),
           cmocka_unit_test(an_acknowledged_write_that_no_server_logged_is_lost),
           cmocka_unit_test(an_acknowledged_write_that_a_server_drops_is_lost),
           cmocka_unit_test(the_reply_of_a_server_counts_for_a_client_without_a_log),
