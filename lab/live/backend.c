@@ -5,7 +5,19 @@
 
 #define DIAGRAM_EVENTS 120 /* a longer scene shows its end */
 
-static void add_verdict(struct backend *backend, const char *language)
+/* The judge looks at the present, where a later write or a kill can hide a violation. So "earlier" keeps the
+ * latest verdict that had one. */
+static void keep_violation(cJSON *verdict, const cJSON *previous)
+{
+    bool was_violated = cJSON_GetArraySize(logged_member(previous, "violated")) > 0;
+    const cJSON *earlier = was_violated ? previous : logged_member(previous, "earlier");
+
+    if (earlier != NULL) {
+        document_add(verdict, "earlier", cJSON_Duplicate(earlier, true));
+    }
+}
+
+static void add_verdict(struct backend *backend, const char *language, const cJSON *previous)
 {
     cJSON *object = cJSON_AddObjectToObject(backend->verdict, language);
     struct backend_verdict verdict = {0};
@@ -16,6 +28,9 @@ static void add_verdict(struct backend *backend, const char *language)
     backend->kind->judge(backend, &verdict);
     cJSON_AddStringToObject(object, "sentence", buffer_string(&verdict.sentence));
     backend->is_violated = cJSON_GetArraySize(verdict.violated) > 0;
+    if (!backend->is_violated) {
+        keep_violation(object, logged_member(previous, language));
+    }
     buffer_free(&backend->violated);
     backend->violated = verdict.names;
     buffer_free(&verdict.sentence);
@@ -24,13 +39,14 @@ static void add_verdict(struct backend *backend, const char *language)
 static void update_verdict(struct backend *backend)
 {
     bool was_portuguese = words_use_portuguese(false);
+    cJSON *previous = backend->verdict;
 
-    cJSON_Delete(backend->verdict);
     backend->verdict = cJSON_CreateObject();
-    add_verdict(backend, "en");
+    add_verdict(backend, "en", previous);
     words_use_portuguese(true);
-    add_verdict(backend, "pt");
+    add_verdict(backend, "pt", previous);
     words_use_portuguese(was_portuguese);
+    cJSON_Delete(previous);
     backend->judged = backend->board.changes;
 }
 

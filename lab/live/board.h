@@ -1,5 +1,5 @@
 /* The board holds what the cards of a scene show: the state of each process, and its rows. For a part they
- * come only from the processes' logs and status pages (board_logs.h). */
+ * come only from the processes' logs (board_logs.h). */
 #ifndef ORDEM_BOARD_H
 #define ORDEM_BOARD_H
 
@@ -20,8 +20,8 @@
  *   OFFER                                                                           a possible request
  *   DECIDED                                        a value of a majority (no card)
  *
- * PLACE_PAST is not shown. It has earlier promises and accepted values, commands that have a number, and
- * messages that may arrive again. */
+ * PLACE_PAST is not shown. It has earlier promises and accepted values, a learner's deliveries before its
+ * restart, commands that have a number, and messages that may arrive again. */
 enum item_place {
     PLACE_TRANSIT,
     PLACE_QUEUED,
@@ -59,6 +59,7 @@ struct board_item {
 
     /* Each of these is zero for the other items. */
     struct board_route route; /* of a message */
+    char key[SCENE_NAME_MAX]; /* of a delivered SET */
     unsigned answered;        /* of a tally: a bit for each card */
     const char *whole;        /* of an exercise: the text before it was cut. It belongs to a symbol */
 };
@@ -71,8 +72,6 @@ struct board_card {
     bool is_cut_off; /* it is on the side of the partition that `cut` named */
     bool is_behind;  /* at the latest verdict, it lacked a write that could still reach it */
 
-    int64_t polled_at; /* board.changes before the latest round of its status pages */
-
     /* According to the process's log since its start. */
     struct logged_state {
         char hold[SCENE_TEXT_MAX], partition[SCENE_TEXT_MAX];
@@ -80,7 +79,7 @@ struct board_card {
     } logged;
 };
 
-/* A violation of Paxos that the acceptors' states prove. The judge cannot see it: it compares only the
+/* A violation of Paxos that the acceptors' logs prove. The judge cannot see it: it compares only the
  * learners. */
 struct board_violation {
     enum paxos_breach {

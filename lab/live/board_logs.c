@@ -8,7 +8,7 @@ static struct board_item item_of(int card, const cJSON *line)
     return item;
 }
 
-void board_put_value(struct board *board, int card, const char *key, const cJSON *value)
+static void put_value(struct board *board, int card, const char *key, const cJSON *value)
 {
     struct board_item item = {.card = card};
 
@@ -57,8 +57,8 @@ static void read_fault(struct board *board, int card, const cJSON *line)
     int number = logged_number(line, "number");
     int peer = scene_find_card(board->scene, text_of(logged_string(line, "peer")));
 
-    if (logged_is(line, "kind", "promise accepted learn") && peer != SCENE_NO_CARD) {
-        board_check_message(board, logged_is(line, "kind", "learn") ? card : peer, line);
+    if (logged_is(line, "kind", "learn") && logged_is(line, "fault", "hold pass")) {
+        board_count_learn(board, card, line);
     }
     if (logged_is(line, "fault", "hold")) {
         add_transit(board, card, line);
@@ -154,10 +154,12 @@ static void read_delivery(struct board *board, int card, const cJSON *line)
     struct board_item item = item_of(card, line);
 
     board_drop(board, board_find(board, card, PLACE_WAITING, item.name));
+    if (logged_is(line, "command_type", "SET")) {
+        put_value(board, card, logged_string(line, "key"), logged_member(line, "value"));
+        APPEND(item.key, logged_string(line, "key"));
+    }
     if (board->scene->cards[card].kind == MEMBER_LEARNER) {
         item.content.label[0] = '\0'; /* its seq counts commands, but the page's numbers are instances */
-    } else if (logged_is(line, "command_type", "SET")) {
-        board_put_value(board, card, logged_string(line, "key"), logged_member(line, "value"));
     }
     board_add(board, PLACE_DELIVERED, &item);
 }
@@ -186,9 +188,50 @@ static void read_store_line(struct board *board, int card, const cJSON *line)
     } else if (logged_is(line, "event", "state") && snapshot != NULL) {
         board_clear(board, card, PLACE_VALUE);
         for (const cJSON *value = snapshot->child; value != NULL; value = value->next) {
-            board_put_value(board, card, value->string, value);
+            put_value(board, card, value->string, value);
         }
     }
+}
+
+/* ---- learners ---- */
+
+/* Keeps the SETs that a learner has delivered before its restart. */
+static void remember_writes(struct board *board, int card)
+{
+    for (struct board_item *item = board->items; item != NULL; item = item->next) {
+        if (item->card == card && item->place == PLACE_DELIVERED && item->key[0] != '\0') {
+            item->place = PLACE_PAST;
+        }
+    }
+}
+
+/* A learner does not log the state that it reads from its disk, or fetches from another learner. That state
+ * has the last SET of each key up to the installed seq. */
+static void install_writes(struct board *board, int card, int64_t installed)
+{
+    for (const struct board_item *set = board->items; set != NULL; set = set->next) {
+        if (set->key[0] == '\0' || set->content.number > installed) {
+            continue;
+        }
+        struct board_item *known = board_find(board, card, PLACE_VALUE, set->key);
+        if (known == NULL || known->content.number < set->content.number) {
+            struct board_item value = {.card = card, .content.number = set->content.number};
+            APPEND(value.name, set->key);
+            APPEND(value.content.text, set->content.text);
+            board_drop(board, known);
+            board_add(board, PLACE_VALUE, &value);
+        }
+    }
+}
+
+static void read_learner_line(struct board *board, int card, const cJSON *line)
+{
+    if (logged_is(line, "event", "start")) {
+        remember_writes(board, card);
+    } else if (logged_is(line, "event", "recover")) {
+        install_writes(board, card, logged_number(line, "installed_seq"));
+    }
+    read_store_line(board, card, line);
 }
 
 /* ---- a line ---- */
@@ -209,6 +252,12 @@ static void read_line(struct board *board, int card, const cJSON *line)
         read_chat_line(board, card, line);
     } else if (kind == MEMBER_SEQUENCER) {
         read_sequencer_line(board, card, line);
+    } else if (kind == MEMBER_PROPOSER) {
+        board_read_proposer_line(board, card, line);
+    } else if (kind == MEMBER_ACCEPTOR) {
+        board_read_acceptor_line(board, card, line);
+    } else if (kind == MEMBER_LEARNER) {
+        read_learner_line(board, card, line);
     } else {
         read_store_line(board, card, line);
     }

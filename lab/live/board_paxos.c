@@ -3,40 +3,47 @@
 
 #include "common/base/words.h"
 
-static bool is_promise(const struct board_item *fact)
+static bool is_kind(const struct board_item *item, const char *kind)
 {
-    return strcmp(fact->content.kind, "promised") == 0;
+    return strcmp(item->content.kind, kind) == 0;
 }
 
-/* True if `past` is an earlier state of the same instance, or an earlier promise. */
+/* True if `past` is a vote in the same instance. */
 static bool is_past_of(const struct board_item *past, const struct board_item *fact)
 {
-    return past->place == PLACE_PAST && strcmp(past->name, fact->name) == 0;
+    return past->place == PLACE_PAST && is_kind(past, "accepted") && strcmp(past->name, fact->name) == 0;
+}
+
+/* True if `past` is a vote for the same value, in the same instance and ballot. */
+static bool is_same_vote(const struct board_item *past, const struct board_item *fact)
+{
+    return is_past_of(past, fact) && strcmp(past->content.label, fact->content.label) == 0 &&
+           strcmp(past->content.text, fact->content.text) == 0;
+}
+
+/* Returns a bit for the card of each acceptor that has cast this vote. */
+static unsigned voters_of(const struct board *board, const struct board_item *fact)
+{
+    unsigned acceptors = 0;
+
+    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
+        if (is_same_vote(past, fact)) {
+            acceptors |= 1U << past->card;
+        }
+    }
+    return acceptors;
 }
 
 /* A value is decided once a majority has accepted it in the same ballot. */
 static bool is_decided(const struct board *board, const struct board_item *fact)
 {
-    unsigned acceptors = 0; /* a bit for each card */
-
-    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
-        if (is_past_of(past, fact) && strcmp(past->content.label, fact->content.label) == 0 &&
-            strcmp(past->content.text, fact->content.text) == 0) {
-            acceptors |= 1U << past->card;
-        }
-    }
-    return 2U * __builtin_popcount(acceptors) > board->scene->members[MEMBER_ACCEPTOR];
+    return 2U * __builtin_popcount(voters_of(board, fact)) > board->scene->members[MEMBER_ACCEPTOR];
 }
 
 /* Compares two ballots such as "9.2" and "10.1": by their rounds, and then by their proposers. */
 static bool is_lower(const struct board_item *fact, const struct board_item *other)
 {
     return strverscmp(fact->content.label, other->content.label) < 0;
-}
-
-static bool is_kind(const struct board_item *item, const char *kind)
-{
-    return strcmp(item->content.kind, kind) == 0;
 }
 
 /* Records the first violation. A later one replaces it only if it shows two different decisions. */
@@ -52,6 +59,9 @@ static void note_violation(struct board *board, enum paxos_breach breach, const 
 /* Adds an accepted value to an acceptor's past. These checks do not depend on the order of the facts. */
 static void add_acceptance(struct board *board, const struct board_item *fact)
 {
+    if ((voters_of(board, fact) & 1U << fact->card) != 0) {
+        return;
+    }
     board_add(board, PLACE_PAST, fact);
     bool decides = is_decided(board, fact);
     for (const struct board_item *past = board->items; past != NULL; past = past->next) {
@@ -80,55 +90,32 @@ static struct board_item acceptance_of(int card, const cJSON *proposal)
     return item;
 }
 
-/* ---- status pages ---- */
-
-/* Shows a fact, and checks that an acceptor takes no ballot below its promise. Only promises from an earlier
- * poll count: if one poll shows both as new, the lower ballot may have come first. */
-static void put_fact(struct board *board, const struct board_item *fact)
+/* Shows a ballot on the card of a proposer or an acceptor. Round 0 is no ballot. */
+static void put_ballot(struct board *board, int card, const char *kind, int round, int proposer)
 {
-    bool is_acceptor = board->scene->cards[fact->card].kind == MEMBER_ACCEPTOR;
+    struct board_item ballot = {.card = card, .name = "ballot"};
 
-    bool is_new = board_put(board, PLACE_FACT, fact);
-    if (!is_new || fact->content.label[0] == '\0' || !is_acceptor) {
-        return;
+    APPEND(ballot.content.kind, kind);
+    if (round > 0) {
+        snprintf(ballot.content.label, sizeof ballot.content.label, "%d.%d", round, proposer);
     }
-    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
-        bool is_own_promise = past->place == PLACE_PAST && past->card == fact->card && is_promise(past);
-        if (is_own_promise && past->id <= board->cards[fact->card].polled_at && is_lower(fact, past)) {
-            note_violation(board, is_promise(fact) ? BREACH_LOWER_PROMISE : BREACH_LOWER_ACCEPT, past, fact);
-        }
-    }
-    if (is_promise(fact)) {
-        board_add(board, PLACE_PAST, fact);
-    } else {
-        add_acceptance(board, fact);
-    }
+    board_put(board, PLACE_FACT, &ballot);
 }
 
-void board_read_status(struct board *board, int card, struct text body)
+/* ---- proposers ---- */
+
+void board_read_proposer_line(struct board *board, int card, const cJSON *line)
 {
-    cJSON *status = cJSON_ParseWithLength(body.bytes, body.length);
-    const cJSON *instances = logged_member(status, "instances");
-    bool is_proposer = board->scene->cards[card].kind == MEMBER_PROPOSER;
-    const cJSON *ballot = logged_member(status, is_proposer ? "ballot" : "promised");
+    int proposer = logged_number(line, "proposer_id");
 
-    if (ballot != NULL) {
-        struct board_item item = {.card = card, .name = "ballot", .content = log_message_of_proposal(ballot)};
-        APPEND(item.content.kind, is_proposer ? logged_string(status, "state") : "promised");
-        board->cards[card].polled_at = board->changes;
-        put_fact(board, &item);
+    if (logged_is(line, "event", "prepare")) {
+        put_ballot(board, card, "preparing", logged_number(line, "proposal_number"), proposer);
+    } else if (logged_is(line, "event", "elect")) {
+        put_ballot(board, card, "leading", logged_number(line, "epoch"), proposer);
+    } else if (logged_is(line, "event", "start outbid step_down follow")) {
+        put_ballot(board, card, "following", 0, 0);
     }
-    for (int i = 0; i < cJSON_GetArraySize(instances); i++) {
-        struct board_item item = acceptance_of(card, cJSON_GetArrayItem(instances, i));
-        put_fact(board, &item);
-    }
-    if (cJSON_IsString(logged_member(status, "data"))) {
-        board_put_value(board, card, logged_string(status, "resource"), logged_member(status, "data"));
-    }
-    cJSON_Delete(status);
 }
-
-/* ---- messages; a broken acceptor may send what its status page does not show ---- */
 
 void board_count_answer(struct board *board, int proposer, int acceptor, const struct log_message *answer)
 {
@@ -149,6 +136,8 @@ void board_count_answer(struct board *board, int proposer, int acceptor, const s
     board_drop(board, known);
     board_add(board, PLACE_TALLY, &tally);
 }
+
+/* ---- acceptors ---- */
 
 static bool reports_instance(const cJSON *promise, int64_t instance)
 {
@@ -177,42 +166,66 @@ static void check_omissions(struct board *board, const struct board_item *promis
     }
 }
 
-/* Checks that an acceptor answers no ballot below its promise. Only promises from before the teacher's last
- * action count, because the order between two proposers' logs is unknown. */
-static void check_held_answer(struct board *board, const struct board_item *answer)
+/* Checks that an acceptor takes no ballot below a promise that it has sent. */
+static void check_ballot(struct board *board, const struct board_item *later, enum paxos_breach breach)
 {
-    bool promises = is_kind(answer, "promise");
-
     for (const struct board_item *past = board->items; past != NULL; past = past->next) {
         bool is_own_promise =
-            past->place == PLACE_PAST && past->card == answer->card && is_kind(past, "promise");
-        if (is_own_promise && past->moment < board->moment && is_lower(answer, past)) {
-            note_violation(board, promises ? BREACH_LOWER_PROMISE : BREACH_LOWER_ACCEPT, past, answer);
+            past->place == PLACE_PAST && past->card == later->card && is_kind(past, "promise");
+        if (is_own_promise && later->content.label[0] != '\0' && is_lower(later, past)) {
+            note_violation(board, breach, past, later);
         }
-    }
-    if (promises) {
-        board_add(board, PLACE_PAST, answer);
     }
 }
 
-void board_check_message(struct board *board, int acceptor, const cJSON *line)
+static void read_promise(struct board *board, int card, const cJSON *line, const cJSON *body)
+{
+    const struct board_item promise = {.card = card, .content = log_message_of_line(line)};
+
+    check_ballot(board, &promise, BREACH_LOWER_PROMISE);
+    check_omissions(board, &promise, body);
+    board_add(board, PLACE_PAST, &promise);
+}
+
+static void read_votes(struct board *board, int card, const cJSON *body)
+{
+    const cJSON *proposals = logged_member(body, "accepted");
+
+    for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
+        struct board_item vote = acceptance_of(card, cJSON_GetArrayItem(proposals, i));
+        check_ballot(board, &vote, BREACH_LOWER_ACCEPT);
+        board_put(board, PLACE_FACT, &vote);
+        add_acceptance(board, &vote);
+    }
+}
+
+/* An acceptor logs its answers in the order of the requests, and only after its disk has them. So only
+ * answers are checked. The lines `promise` and `recover` show its memory. */
+void board_read_acceptor_line(struct board *board, int card, const cJSON *line)
+{
+    if (logged_is(line, "event", "answer")) {
+        cJSON *body = cJSON_Parse(logged_string(line, "body"));
+        if (logged_is(line, "kind", "promise")) {
+            read_promise(board, card, line, body);
+        } else {
+            read_votes(board, card, body);
+        }
+        cJSON_Delete(body);
+    } else if (logged_is(line, "event", "promise recover") &&
+               logged_member(line, "proposal_number") != NULL) {
+        put_ballot(board, card, "promised", logged_number(line, "proposal_number"),
+                   logged_number(line, "proposer_id"));
+    }
+}
+
+void board_count_learn(struct board *board, int acceptor, const cJSON *line)
 {
     cJSON *body = cJSON_Parse(logged_string(line, "body"));
     const cJSON *proposals = logged_member(body, "accepted");
-    const struct board_item message = {.card = acceptor, .content = log_message_of_line(line)};
-    bool is_held = logged_is(line, "fault", "hold");
 
-    if (body != NULL && is_kind(&message, "promise")) {
-        check_omissions(board, &message, body);
-    }
-    if (body != NULL && is_held && !is_kind(&message, "learn")) {
-        check_held_answer(board, &message);
-    }
-    if (is_held && is_kind(&message, "learn")) {
-        for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
-            struct board_item acceptance = acceptance_of(acceptor, cJSON_GetArrayItem(proposals, i));
-            add_acceptance(board, &acceptance);
-        }
+    for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
+        struct board_item vote = acceptance_of(acceptor, cJSON_GetArrayItem(proposals, i));
+        add_acceptance(board, &vote);
     }
     cJSON_Delete(body);
 }
@@ -235,9 +248,9 @@ static bool is_in_decision(const struct board *board, const struct board_item *c
     return false;
 }
 
-struct board_violation board_find_violation(const struct board *board, bool has_seen_all)
+struct board_violation board_find_violation(const struct board *board)
 {
-    if (!has_seen_all || board->violation.breach != BREACH_NONE) {
+    if (board->violation.breach != BREACH_NONE) {
         return board->violation;
     }
     for (const struct board_item *item = board->items; item != NULL; item = item->next) {

@@ -32,8 +32,7 @@ struct part_processes {
     struct steering steering;
     struct users *users; /* NULL until the group has started */
     struct traffic traffic;
-    bool has_always_held; /* all messages, since the start */
-    size_t lab_log_read;  /* the bytes of lab.jsonl that `traffic` has */
+    size_t lab_log_read; /* the bytes of lab.jsonl that `traffic` has */
 };
 
 static struct group *group_of(const struct backend *backend)
@@ -90,7 +89,7 @@ static bool look(struct backend *backend)
     if (backend->seen != backend->board.changes) {
         board_update_queue(&backend->board);
     }
-    users_turn(part->users, quiet_ms);
+    users_turn(part->users);
     backend->is_client_waiting = users_are_waiting(part->users);
     return quiet_ms >= BUSY_MS || (quiet_ms >= QUIET_MS && !group_is_held_up(&part->group));
 }
@@ -154,7 +153,6 @@ static bool hold(struct backend *backend, const char *kinds)
 {
     struct part_processes *part = backend->processes;
 
-    part->has_always_held &= strcmp(kinds, "all") == 0;
     text_copy(backend->hold, sizeof backend->hold, text_of(kinds));
     return steering_hold(&part->steering, kinds);
 }
@@ -266,7 +264,6 @@ static void mark_cards_behind(struct board *board, const struct report *report)
 
 static void judge_logs(struct backend *backend, struct backend_verdict *out)
 {
-    const struct part_processes *part = backend->processes;
     struct report report = {.history.running = true};
     struct error error;
 
@@ -277,7 +274,7 @@ static void judge_logs(struct backend *backend, struct backend_verdict *out)
         add_verdict(out, i, &report.judgement.verdicts[i]);
     }
     mark_cards_behind(&backend->board, &report);
-    struct board_violation violation = board_find_violation(&backend->board, part->has_always_held);
+    struct board_violation violation = board_find_violation(&backend->board);
     if (out->names.length == 0 && violation.breach != BREACH_NONE) {
         const char *title = board_explain_violation(&backend->board, &violation, &out->sentence);
         cJSON_AddItemToArray(out->violated, cJSON_CreateString(title));
@@ -304,11 +301,14 @@ static void describe(struct backend *backend, cJSON *state)
     const struct part_processes *part = backend->processes;
 
     users_describe(part->users, cJSON_AddArrayToObject(state, "requests"));
+    if (scene_is_chat(backend->scene)) {
+        cJSON_AddStringToObject(state, "quorum", backend->scene->quorum);
+    }
 }
 
 /* ---- opening and closing ---- */
 
-/* For a folder of rules. Most of its files are unedited, so an error names the others (lab/live/compile). */
+/* For a folder of rules. An error names the files that count as edited (lab/live/compile). */
 static int build_edited_files(const char *program, struct error *error)
 {
     const char *list = PATH_OF("%s.edited", program);
@@ -412,7 +412,6 @@ static bool open_part(struct backend *backend)
     if (scene_is_paxos(scene) && scene->count > 1 && scene->cues[1].verb == CUE_HOLD) {
         text_copy(group->hold, sizeof group->hold, text_of(scene->cues[1].text));
     }
-    part->has_always_held = strcmp(group->hold, "all") == 0;
     if (start_group(backend, &backend->notice) != 0) {
         return false;
     }

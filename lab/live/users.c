@@ -4,16 +4,14 @@
 #include "common/memory.h"
 #include "common/net/http/http_status.h"
 #include "common/system/clock.h"
-#include "lab/live/board_logs.h"
 #include "parte5-chat/wire/refusal.h"
 
 #include <stdlib.h>
 
-#define RETRY_MS         100 /* between two attempts, and between two rounds of status pages */
+#define RETRY_MS         100 /* between two attempts */
 #define CHAT_RETRY_MS    1000
 #define STEERED_RETRY_MS 5000 /* for a request to one server of the chat, and for its probes */
 #define ATTEMPT_MS       20000
-#define IDLE_MS          3000 /* after so long without a change, status pages are fetched only this often */
 
 /* A proposer answers within ten seconds, unless a hold stops its clock. A client that gave up meanwhile would
  * miss the decision, and its retry would be proposed again. */
@@ -38,9 +36,6 @@ struct user_link {
     struct users *users;
     struct grpc_client grpc;
     struct http_client http;
-    struct http_call status;
-    size_t page;             /* the next status page of this round */
-    uint64_t rests_since_ms; /* when the last round ended; UINT64_MAX during a round */
 };
 
 struct users {
@@ -297,80 +292,11 @@ static void attempt(struct users *users, struct user_request *request)
     }
 }
 
-/* ---- status pages of Paxos ---- */
-
-static bool is_first_with_key(const struct users *users, size_t index)
-{
-    for (size_t i = 0; i < index; i++) {
-        if (strcmp(users->requests[i]->cue.key, users->requests[index]->cue.key) == 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Writes the path of the next page of a round. A learner is asked for each key that the scene has used.
- * Returns false at the end of the round. */
-static bool write_next_path(struct user_link *link, struct buffer *path)
-{
-    const struct users *users = link->users;
-    enum member_kind kind = users->board->scene->cards[link - users->links].kind;
-
-    if (kind != MEMBER_LEARNER) {
-        size_t page_count = kind == MEMBER_ACCEPTOR ? 2 : 1;
-        if (link->page >= page_count) {
-            return false;
-        }
-        buffer_add_string(path, link->page == 0 ? "/status" : "/instances");
-        link->page++;
-        return true;
-    }
-    while (link->page < users->count && !is_first_with_key(users, link->page)) {
-        link->page++;
-    }
-    if (link->page == users->count) {
-        return false;
-    }
-    buffer_add_string(path, "/resource/");
-    for (const char *c = users->requests[link->page]->cue.key; *c != '\0'; c++) {
-        buffer_add_format(path, "%%%02X", (unsigned char)*c);
-    }
-    buffer_add_string(path, "?stale=true");
-    link->page++;
-    return true;
-}
-
-static void fetch_status(struct user_link *link)
-{
-    struct buffer path = {0};
-
-    if (!link->http.closing && write_next_path(link, &path)) {
-        link->rests_since_ms = UINT64_MAX;
-        http_client_call(&link->http, &link->status, "GET", buffer_string(&path), (struct text){0},
-                         ATTEMPT_MS);
-    } else {
-        link->page = 0;
-        link->rests_since_ms = clock_monotonic_ms();
-    }
-    buffer_free(&path);
-}
-
-static void on_status(struct http_call *call, const struct http_response *response)
-{
-    struct user_link *link = container_of(call, struct user_link, status);
-
-    if (response->status == HTTP_OK) {
-        board_read_status(link->users->board, (int)(link - link->users->links), response->body);
-    }
-    fetch_status(link);
-}
-
 /* ---- for the backend ---- */
 
-void users_turn(struct users *users, uint64_t quiet_ms)
+void users_turn(struct users *users)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    uint64_t rest_ms = quiet_ms >= IDLE_MS ? IDLE_MS : RETRY_MS;
 
     users->board->has_open_write = false;
     for (size_t i = 0; i < users->count; i++) {
@@ -379,11 +305,6 @@ void users_turn(struct users *users, uint64_t quiet_ms)
             attempt(users, request);
         }
         users->board->has_open_write |= request->status == NULL && request->invocation.command.is_set;
-    }
-    for (int i = 0; users->protocol == USERS_HTTP && i < users->open; i++) {
-        if (now_ms - rest_ms >= users->links[i].rests_since_ms) {
-            fetch_status(&users->links[i]);
-        }
     }
 }
 
@@ -452,8 +373,7 @@ static int open_links(struct users *users, struct error *error)
         const char *target = group_find(users->group, scene->cards[i].name)->address;
         *link = (struct user_link){.users = users,
                                    .grpc.on_closed = on_grpc_closed,
-                                   .http.on_closed = on_http_closed,
-                                   .status.on_done = on_status};
+                                   .http.on_closed = on_http_closed};
         if (users->protocol == USERS_GRPC) {
             code = grpc_client_init(&link->grpc, users->loop, target, error);
         } else {
@@ -502,9 +422,6 @@ void users_close(struct users *users)
         uv_run(users->loop, UV_RUN_ONCE);
     }
     clients_free(&users->clients);
-    for (size_t i = 0; i < SCENE_CARDS_MAX; i++) {
-        http_call_free(&users->links[i].status);
-    }
     for (size_t i = 0; i < users->count; i++) {
         http_call_free(&users->requests[i]->http);
         buffer_free(&users->requests[i]->body);

@@ -1,6 +1,5 @@
 /* The clients of a scene. Unlike those of `lab run` they have no workload and no deadline: each sends one
- * command and retries until it is answered, however long the class thinks. They also fetch the status pages
- * of Paxos for the board. */
+ * command and retries until it is answered, however long the class thinks. */
 #ifndef ORDEM_USERS_H
 #define ORDEM_USERS_H
 
@@ -15,8 +14,8 @@ struct users *users_open(struct group *group, struct board *board, struct error 
 /* Starts the request of a cue. */
 void users_request(struct users *users, const struct cue *cue);
 
-/* Sends the requests that are due. `quiet_ms` is the time since the board last changed. */
-void users_turn(struct users *users, uint64_t quiet_ms);
+/* Sends the requests that are due. */
+void users_turn(struct users *users);
 
 /* True while the latest request has no answer. */
 bool users_are_waiting(const struct users *users);

@@ -122,10 +122,22 @@ function drawValue(state, card, item, count) {
   return box("p", `value ${size} ${marks}`, text);
 }
 
+/* Counts the keys that have no room. A click shows the whole store. */
+function drawMoreKeys(card) {
+  const hidden = card.values.length - VALUES_SHOWN;
+  if (hidden <= 0) return null;
+  const texts = [...card.values].sort(byName).map((item) => item.text);
+  const store = { whole: texts.join(", ") };
+  return withWholeText(box("p", "more", `+${hidden}`, drawOpener(store)), store);
+}
+
+/* Shows the keys that changed last. */
 function drawStore(state, card) {
   const values = card.values.slice(-VALUES_SHOWN).sort(byName);
-  if (values.length > 0) return values.map((item) => drawValue(state, card, item, values.length));
-  return [box("p", "value unset", box("b", "", `${state.requests[0]?.key || "x"} = –`))];
+  if (values.length === 0) {
+    return [box("p", "value unset", box("b", "", `${state.requests[0]?.key || "x"} = –`))];
+  }
+  return [...values.map((item) => drawValue(state, card, item, values.length)), drawMoreKeys(card)];
 }
 
 /* ---- parts 1 to 5 ---- */

@@ -74,9 +74,15 @@ function exerciseContent(item, place) {
   return { sign: item.kind === "request" ? `${say("request").toLowerCase()}:` : "⇒", text: item.text };
 }
 
+/* A learner counts commands, and in Paxos "#" names an instance. */
+function recoveredContent(state, item) {
+  if (state.part === "paxos") return { owner: "↻", text: say("restored", sayOrdinal(Number(item.label))) };
+  return { owner: "↻", text: say("recovered", item.label) };
+}
+
 function contentOf(state, item, place) {
   if (state.exercise) return exerciseContent(item, place);
-  if (item.kind === "recovered") return { owner: "↻", text: say("recovered", item.label) };
+  if (item.kind === "recovered") return recoveredContent(state, item);
   if (state.part === "paxos") return paxosContent(state, item);
   if (state.part === "parte5") return chatContent(state, item);
   return { owner: item.from, seq: item.label, text: item.text };
@@ -90,7 +96,9 @@ function drawRowEnd(state, card, item, place) {
     return hasKey ? keyCap(keyOf(item)) : null;
   }
   const needsOrdinal = place === "delivered" && !item.label && !state.exercise;
-  return needsOrdinal ? box("small", "", sayOrdinal(card.delivered.indexOf(item) + 1)) : null;
+  if (!needsOrdinal) return null;
+  const position = card.role === "learner" ? item.number : card.delivered.indexOf(item) + 1;
+  return box("small", "", sayOrdinal(position));
 }
 
 /* The server shortens the texts of an exercise, and escapes them. */
@@ -142,10 +150,18 @@ function drawRows(state, card, place) {
 
 const overflows = (list) => list.scrollHeight > list.clientHeight + 1;
 
-/* Makes the text of a row smaller, and then gives it a second line, before its end is cut off. */
+/* Makes the text of a row or a slot smaller, and then gives it a second line, before its end is cut off. */
 function fitText(text) {
   for (const size of ["tight", "tighter"]) {
     if (text.scrollWidth > text.clientWidth) text.classList.add(size);
+  }
+}
+
+/* A question that needs a second line gets smaller, until two lines fit. */
+function fitQuestion(question) {
+  question.className = "";
+  for (const size of ["small", "smaller"]) {
+    if (overflows(question)) question.classList.add(size);
   }
 }
 

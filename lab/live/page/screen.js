@@ -54,7 +54,7 @@ function showCards(state) {
   for (const card of cards.querySelectorAll(".exercise .card")) fitCard(card);
   for (const list of cards.querySelectorAll(":is(.network, .queue) .rows")) fitRows(list);
   for (const list of cards.querySelectorAll(".log .rows")) fitLog(list);
-  for (const text of cards.querySelectorAll(".row .text")) fitText(text);
+  for (const text of cards.querySelectorAll(":is(.row, .slot) .text")) fitText(text);
   if (state.animates && !matchMedia("(prefers-reduced-motion: reduce)").matches) animateRows(positions);
 }
 
@@ -116,6 +116,19 @@ function stillToCome(state) {
   return sentences.filter(Boolean).join(" ");
 }
 
+function violationOf(verdict, word) {
+  const sentence = verdict.sentence.replace(/^(.{80}.*?); .*/, "$1"); // a long story ends at a semicolon
+  return { tone: "bad", headline: say(word, verdict.violated.join(", ")), sentence };
+}
+
+/* With a majority, the primary that is cut off stores posts, but cannot confirm them. */
+function splitBrainOf(state, primaries) {
+  const headline = say("twoPrimaries", namesOf(primaries));
+  if (state.quorum === "none") return { tone: "doubt", headline, sentence: say("twoHistories") };
+  if (!storesDiffer(state)) return { tone: "doubt", headline, sentence: say("oneMajority") };
+  return { tone: "open", headline: say("differ"), sentence: `${headline}. ${say("oneMajority")}` };
+}
+
 /* Returns {tone, headline, sentence}. It is never good over replicas that differ, unless the sentence says
  * what is still to come. */
 function verdictOf(state) {
@@ -124,14 +137,9 @@ function verdictOf(state) {
   const behind = state.cards.filter((card) => obstacleOf(state, card));
   const primaries = state.cards.filter((card) => card.role === "server" && card.leads);
 
-  if (verdict?.violated.length > 0) {
-    const sentence = verdict.sentence.replace(/^(.{80}.*?); .*/, "$1"); // a long story ends at a semicolon
-    return { tone: "bad", headline: say("violated", verdict.violated.join(", ")), sentence };
-  }
-  if (primaries.length > 1) {
-    const names = namesOf(primaries);
-    return { tone: "doubt", headline: say("twoPrimaries", names), sentence: say("twoHistories") };
-  }
+  if (verdict?.violated.length > 0) return violationOf(verdict, "violated");
+  if (verdict?.earlier) return violationOf(verdict.earlier, "violatedEarlier");
+  if (primaries.length > 1) return splitBrainOf(state, primaries);
   if (behind.length > 0) {
     const sentence = `${obstacleOf(state, behind[0]).reason} ${toCome}`;
     return { tone: "doubt", headline: say("behind", namesOf(behind)), sentence };
@@ -208,6 +216,7 @@ function showQuestion(state) {
   if (!question) return;
   fill("asked", textOfQuestion(state));
   fill("voted", tallyOf(state));
+  fitQuestion(byId("asked"));
   const answers = question.answers.map((_, index) => drawAnswer(question, index, state.vote, state.mayVote));
   fill("answers", ...answers);
 }

@@ -18,6 +18,7 @@ const WORDS = {
   more: ["and {0} more", "e mais {0}"],
   earlierRows: ["↑ {0} more", "↑ mais {0}"],
   recovered: ["recovered up to #{0}", "recuperou até o #{0}"],
+  restored: ["recovered up to the {0}", "recuperou até o {0}"],
   wants: ["client waits", "cliente espera"],
   read: ["client read", "cliente leu"],
   refused: ["refused", "recusado"],
@@ -64,6 +65,7 @@ const WORDS = {
   holdsAll: ["Messages are held", "Mensagens retidas"],
   holds: ["Held: {0}", "Retidas: {0}"],
   violated: ["Violated: {0}", "Garantia violada: {0}"],
+  violatedEarlier: ["Violated earlier: {0}", "Garantia violada antes: {0}"],
   kept: ["No violation so far", "Nenhuma violação até agora"],
   blocked: ["Not reached: {0}", "Falta cumprir: {0}"],
   stalled: [
@@ -81,6 +83,10 @@ const WORDS = {
   twoHistories: [
     "Each can confirm posts that the other does not have.",
     "Cada um pode confirmar mensagens que o outro não tem.",
+  ],
+  oneMajority: [
+    "Only the side with a majority can confirm posts.",
+    "Só o lado que tem a maioria pode confirmar mensagens.",
   ],
   behind: ["A write has not reached {0} yet", "Uma escrita ainda não chegou a {0}"],
   differ: ["The replicas differ for now", "Por enquanto, as réplicas diferem"],

@@ -6,10 +6,23 @@ import os
 import re
 import sys
 import tempfile
+from pathlib import Path
 
 from browser import visit
-from live import ENTER, FIRST, PAGE_DOWN, PAGE_UP, Live, bundled_scenes, see, text_of, texts, with_scene
-from ordem import ROOT, lab, wait_until
+from live import (
+    ENTER,
+    FIRST,
+    PAGE_DOWN,
+    PAGE_UP,
+    Live,
+    bundled_scenes,
+    chat_scene,
+    see,
+    text_of,
+    texts,
+    with_scene,
+)
+from ordem import ROOT, lab, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from tap import main
 
@@ -143,12 +156,35 @@ def long_quick_writes_differ_and_no_message_is_clipped():
         assert shown > 3 and more == f"and {12 - shown} more" and not is_clipped
 
 
-def long_two_primaries_are_not_shown_as_good():
+def long_two_primaries_without_a_quorum_can_both_confirm():
+    with scratch_folder() as folder, Live(chat_scene(folder, "none")) as live:
+        browser = visit(live.address)
+        live.until(lambda state: state["step"] == 1)
+        live.do("cut server1")
+        see(browser, "#verdict.doubt", "Two primaries")
+        see(browser, "#verdict", "Each can confirm")
+        browser.picture("live-no-quorum")
+
+
+def long_a_post_without_a_majority_violates_nothing():
     with Live("parte5") as live:
         browser = visit(live.address)
         live.until(lambda state: state["step"] == 1)
         live.do("cut server1")
         see(browser, "#verdict.doubt", "Two primaries")
+        see(browser, "#verdict", "Only the side with a majority can confirm")
+        browser.picture("live-two-primaries")
+
+        live.do("at server1 ana pub room alone", "at server2 bob pub room together")
+        see(browser, "[data-name=server1] .row", "alone")
+        see(browser, "[data-name=server3] .row", "together")
+        live.until(lambda state: state["settled"])
+        see(browser, "#verdict.open", "The replicas differ for now")
+        browser.picture("live-minority")
+
+        live.do("heal")
+        see(browser, "#verdict.good", "Checked")
+        browser.picture("live-healed")
 
 
 def long_the_verdict_names_the_user_of_the_chat():
@@ -194,10 +230,61 @@ def long_the_messages_that_die_with_a_node_are_lost():
         live.do("kill node3", "let all")
         see(browser, "#verdict", "Down, and not compared: node3.")
         live.do("start node3", "flow")
-        see(browser, "#verdict.bad", "Violated: convergence")
+        see(browser, "#verdict.bad", "Violated: delivery, convergence")
         see(browser, "#verdict", "node3 was killed")
         assert text_of(browser, ".value b") == "x = 2|x = 2|x = –"
         browser.picture("live-restart")
+
+
+def long_a_later_write_does_not_hide_the_messages_that_died_with_a_node():
+    with Live(FIRST) as live:
+        browser = visit(live.address)
+        live.do("kill node3", "start node3", "let all", "node1 SET x 3", "let all")
+        see(browser, ".value b", "x = 3|x = 3|x = 3")
+        live.until(lambda state: state["settled"])
+        see(browser, "#verdict.bad", "Violated: delivery")
+        see(browser, "#verdict", "node3 never delivered")
+        browser.picture("live-overwritten")
+
+        # The guarantee binds only nodes that run, so the judge no longer blames node3.
+        live.do("kill node3")
+        see(browser, "#verdict.bad", "Violated earlier: delivery")
+        browser.picture("live-earlier")
+
+
+def long_each_instance_of_a_busy_paxos_is_decided():
+    with Live("paxos") as live:
+        browser = visit(live.address)
+        state = live.do("flow", *(f"proposer-1 SET x {value}" for value in range(1, 25)))
+        decided = sorted((item["number"], item["text"]) for item in state["decided"])
+        assert decided == [(number, f"x = {number}") for number in range(1, 25)]
+        see(browser, "h3.decided", "#21 is decided|#22 is decided|#23 is decided|#24 is decided")
+        see(browser, "#verdict.good", "#24")
+        assert clipped(browser, ".slot .text") == []
+        browser.picture("live-instances")
+
+
+def long_a_restarted_learner_keeps_its_count_and_all_its_keys():
+    with Live("paxos") as live:
+        browser = visit(live.address)
+        live.do("flow", *(f"proposer-1 SET {key} {value}" for value, key in enumerate("xxxabcd", 1)))
+        wait_until(lambda: learner_is_saved(live), "the learner saves its state")
+        live.do("proposer-1 SET d 8")
+        see(browser, ".learner .row:last-child", "d = 88th")
+        assert text_of(browser, ".learner .value b") == "a = 4|b = 5|c = 6|d = 8"
+        see(browser, ".learner .state .more", "+1")
+        browser.picture("live-learner")
+        assert clipped(browser, ".learner .value b") == []
+
+        browser.click(".learner .state .more")
+        see(browser, "#menu", "a = 4, b = 5, c = 6, d = 8, x = 3")
+        browser.picture("live-all-keys")
+
+
+def learner_is_saved(live):
+    """Restarts the learner. Returns true if it has found a state on its disk."""
+    state = live.do("kill learner-1", "start learner-1")
+    return any(item["kind"] == "recovered" for item in state["cards"][5]["delivered"])
 
 
 def long_no_answer_is_marked_while_a_write_can_arrive():
@@ -287,6 +374,27 @@ def long_the_rows_of_a_take_over_fit_a_projector():
             browser.picture(f"live-take-over-{language}")
             assert clipped(browser, ".row .text") == []
             browser.keys("l")
+
+
+def long_every_question_of_the_scenes_fits_a_projector():
+    scenes = "".join(path.read_text(encoding="utf-8") for path in bundled_scenes())
+    questions = re.findall(r"^ *ask .*\n(?: *answer .*\n)+", scenes, flags=re.M)
+    assert any("metade da ida e volta" in question for question in questions)
+    with scratch_folder() as folder:
+        scene = Path(folder, "questions.scene")
+        scene.write_text("title t\npart parte1\n" + "".join(f"step s\n{each}" for each in questions), "utf-8")
+        with Live(str(scene)) as live:
+            browser = visit(live.address)
+            state = live.until(lambda state: "question" in state)
+            while "question" in state:
+                for language in ("en", "pt"):
+                    see(browser, "#asked", state["question"]["text"][language])
+                    assert clipped(browser, "#asked, .answer") == []
+                    if "metade da ida e volta" in text_of(browser, "#asked") and state["next"] == "answer":
+                        browser.picture("live-long-question")
+                    browser.keys("l")
+                state = live.do("next")
+            assert state["step"] == len(questions)
 
 
 # ---- the saved page ----
