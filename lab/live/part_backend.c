@@ -341,6 +341,7 @@ static int build_rule(struct backend *backend, struct error *error)
     setenv("LIVE_PART", scene->plan->name, 1);
     setenv("LIVE_RULE", rule, 1);
     setenv("LIVE_REPLACES", scene->replaces, 1);
+    setenv("LIVE_VERSION", scene->version, 1);
     setenv("LIVE_PROGRAM", path_format(group_of(backend)->program, "%s/program", folder), 1);
     bool is_folder = stat(rule, &status) == 0 && S_ISDIR(status.st_mode);
     return is_folder ? build_edited_files(group_of(backend)->program, error) : group_make("live-rule", error);

@@ -2,15 +2,22 @@
 # Gives today's names to a rule that a user edited and saved in a scene. A saved scene is stored data, so a change that
 # renames or removes something that the rules use needs a migration here.
 #
-#     sh migrate.sh FILE PLACE COPIES COMPILER [OPTION...]
+#     sh migrate.sh FILE PLACE COPIES VERSION COMPILER [OPTION...]
 #
-# It edits FILE. PLACE is that rule's path in the sources, and COPIES is the scene's folder of rules.
+# It edits FILE. PLACE is that rule's path in the sources, and COPIES is the scene's folder of rules. VERSION is
+# that of the lab that saved the scene, and is empty up to 2.0.0.
 set -eu
 export LC_ALL=C
-file=$1 place=$2 copies=$3
-shift 3
+file=$1 place=$2 copies=$3 version=$4
+shift 4
 
 edit() { sed -E -i "$1" "$file"; }
+
+# True if the scene is of this version, or of an earlier one.
+is_up_to() { printf '%s\n' "${version:-0}" "$1" | sort -C -V; }
+
+# No later version needs a migration yet. The first one moves this test into an `if`, and adds its own below that.
+is_up_to 2.0.0 || exit 0
 
 # Up to 1.5.0, these headers were directly in common/.
 for header in common/base/*.h common/json/*.h common/log/*.h common/system/*.h; do

@@ -220,6 +220,19 @@ static int read_replaces(struct scene *scene, struct text rest, struct error *er
     return cue_copy(scene->replaces, sizeof scene->replaces, rest, error);
 }
 
+static int read_version(struct scene *scene, struct text rest, struct error *error)
+{
+    struct text numbers = rest;
+    int64_t number;
+
+    for (int i = 0; i < 3; i++) {
+        if (!text_to_int(i < 2 ? text_take(&numbers, '.') : numbers, 0, INT32_MAX, &number)) {
+            return cue_show_example(error, "version 2.1.0");
+        }
+    }
+    return cue_copy(scene->version, sizeof scene->version, rest, error);
+}
+
 static int read_algorithm(struct scene *scene, struct text rest, struct error *error)
 {
     return cue_copy(scene->algorithm, sizeof scene->algorithm, rest, error);
@@ -246,6 +259,7 @@ static head_reader *find_head_reader(const struct scene *scene, struct text word
         {"part", read_part, !has_subject},
         {"rule", read_rule, !is_exercise},
         {"replaces", read_replaces, !is_exercise},
+        {"version", read_version, !is_exercise},
         {"quorum", read_quorum, scene_is_chat(scene) && scene->steps == 0},
         {"exercise", read_exercise, !has_subject},
         {"algorithm", read_algorithm, is_exercise},

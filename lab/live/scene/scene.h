@@ -103,6 +103,7 @@ struct scene {
     unsigned members[MEMBER_KINDS];
     const char *quorum;             /* the chat's QUORUM */
     char rule[1024], replaces[128]; /* a student's file or folder, and the source that the file replaces */
+    char version[SCENE_NAME_MAX];   /* of the lab that saved that folder; empty up to 2.0.0 */
 
     char exercise[1024];            /* a name, or a folder */
     char algorithm[SCENE_NAME_MAX]; /* may be empty */

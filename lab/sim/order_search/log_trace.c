@@ -1,6 +1,7 @@
 #include "lab/sim/order_search/log_trace.h"
 
 #include "common/base/random.h"
+#include "common/base/version.h"
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
@@ -437,7 +438,7 @@ static void add_action(const struct trace *trace, const struct trace_line *line,
     }
 }
 
-bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
+bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, struct text log, bool has_rules,
                          struct buffer *scene)
 {
     const char *file = getenv(TRY_FILE_VARIABLE);
@@ -448,7 +449,8 @@ bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, str
 
     buffer_add_format(scene, "title ✗ %s\npart %s 3\n", guarantee_title(broken),
                       task->promises != 0 ? "parte2" : task->name);
-    if (file != NULL) {
+    buffer_add_string(scene, "version " ORDEM_VERSION "\n");
+    if (has_rules) {
         buffer_add_format(scene, "rule %s\n", TRACE_RULES_FOLDER);
     }
     for (size_t i = 0; i < trace.count && possible; i++) {

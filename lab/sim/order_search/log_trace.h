@@ -12,11 +12,11 @@ void log_trace_print_line(struct text line, FILE *out);
 void log_trace_print(struct text log, const struct history *history, const struct verdict *verdict,
                      size_t most, const struct page *page);
 
-#define TRACE_RULES_FOLDER "rules" /* beside a scene: the copy of the rules that it plays */
+#define TRACE_RULES_FOLDER "rules" /* beside a scene: the edited rules that it plays */
 
 /* Appends a scene that repeats the run. Returns false if `lab live` cannot repeat its faults or compile its
- * rule. */
-bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, struct text log,
+ * rule. With `has_rules`, the scene names TRACE_RULES_FOLDER. */
+bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, struct text log, bool has_rules,
                          struct buffer *scene);
 
 #endif

@@ -5,6 +5,7 @@
 #include "lab/rule/builder/rule_copy.h"
 #include "lab/sim/order_search/log_trace.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -57,15 +58,39 @@ static void save_logs(struct search *search, unsigned finding)
     }
 }
 
-/* A rule in another language is not copied: the scene needs --program. */
-static bool save_rules(struct search *search, unsigned finding)
+/* False if the folder cannot be read. */
+static bool is_empty(const char *path)
+{
+    DIR *folder = opendir(path);
+    unsigned entries = 0;
+
+    if (folder == NULL) {
+        return false;
+    }
+    while (readdir(folder) != NULL) {
+        entries++;
+    }
+    closedir(folder);
+    return entries <= 2; /* "." and ".." */
+}
+
+/* A scene carries only edited rules in C. A rule in another language is not copied: the scene needs
+ * --program. */
+static void save_scene(struct search *search, unsigned finding)
 {
     const char *copy = getenv(TRY_COPY_VARIABLE);
+    bool has_rules = getenv(TRY_FILE_VARIABLE) != NULL && (copy == NULL || !is_empty(copy));
+    struct buffer scene = {0};
 
-    if (getenv(TRY_FILE_VARIABLE) == NULL) {
-        return true;
+    bool can_play = log_trace_add_scene(search->task, finding, search_last_log(search), has_rules, &scene);
+    if (can_play && has_rules) {
+        can_play = copy != NULL &&
+                   directory_copy(copy, "*", saved_run_path(search, finding, "/" TRACE_RULES_FOLDER));
     }
-    return copy != NULL && directory_copy(copy, "*", saved_run_path(search, finding, "/" TRACE_RULES_FOLDER));
+    if (can_play) {
+        save_file(search, finding, "/run.scene", &scene);
+    }
+    buffer_free(&scene);
 }
 
 void saved_run_write(struct search *search, unsigned finding)
@@ -84,11 +109,9 @@ void saved_run_write(struct search *search, unsigned finding)
     /* The nodes of a scene keep running, so it cannot show that a write is never sent. */
     bool may_have_scene = finding < FINDING_PROBLEM && run->faults <= TRY_LINKS &&
                           !verdict_cites_unsent_write(&search->judgement.verdicts[finding]);
-    if (may_have_scene && log_trace_add_scene(search->task, finding, search_last_log(search), &text) &&
-        save_rules(search, finding)) {
-        save_file(search, finding, "/run.scene", &text);
+    if (may_have_scene) {
+        save_scene(search, finding);
     }
-    buffer_free(&text);
 }
 
 /* Reads the first line. Returns false if the task cannot make a run with these settings. */

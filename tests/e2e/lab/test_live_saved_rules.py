@@ -5,6 +5,7 @@ No sanitizer: a rule is linked with the ordinary build.
 """
 
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -53,9 +54,9 @@ def append(path, text):
     path.write_text(path.read_text(encoding="utf-8") + text, encoding="utf-8")
 
 
-def play(rules, part, **environment):
+def play(rules, part, head="", **environment):
     scene = rules / "a.scene"
-    scene.write_text(f"title t\npart {part}\nrule .\nstep s\n{STEPS[part]}")
+    scene.write_text(f"title t\npart {part}\n{head}rule .\nstep s\n{STEPS[part]}")
     return lab("live", "--play", "--unsafe", "--out", f"{rules.parent}/logs", str(scene), **environment)
 
 
@@ -70,10 +71,32 @@ def check_edited(commit, part, *names, **environment):
         assert all(Path(folder, name).exists() for name in names), commit
 
 
-def test_the_table_of_hashes_has_every_release():
-    git("cat-file", "-e", "c1e9455")
-    table = subprocess.check_output(f"{ROOT}/tools/released-rules", text=True)
-    assert Path(ROOT, "lab/live/old_rules/released.txt").read_text() == table
+def test_the_hashes_of_the_shipped_rules_are_current():
+    header = subprocess.check_output([f"{ROOT}/tools/shipped-rules", "--print"], text=True)
+    assert Path(ROOT, "lab/rule/builder/shipped_rules.h").read_text() == header, "run tools/shipped-rules"
+
+
+def test_only_a_scene_up_to_version_2_0_0_is_migrated():
+    """Version 2.0.0 has removed the name log_id, so a later rule may use it for its own purposes."""
+    with scratch_folder() as folder:
+        rules = Path(folder, "rules")
+        rules.mkdir()
+        order = Path(ROOT, FOLDERS["parte1"], "order.c").read_text(encoding="utf-8")
+        (rules / "order.c").write_text(order + "#define log_id 1\n#ifdef log_text\n#error\n#endif\n", "utf-8")
+        for head, plays in ("", False), ("version 2.1.0\n", True), ("version 10.0.0\n", True):
+            shutil.rmtree(f"{folder}/logs", ignore_errors=True)
+            status, out, errors = play(rules, "parte1", head)
+            assert (status == 0) == plays, (head, out, errors)
+
+
+def test_a_scene_with_a_version_plays_even_a_file_that_a_release_shipped():
+    """Without its migration, this file of version 1.5.0 does not compile."""
+    with scratch_folder() as folder:
+        rules = Path(folder, "rules")
+        rules.mkdir()
+        (rules / "main.c").write_bytes(git("show", "be6cc1bf:parte1-multicast/main.c"))
+        status, _, errors = play(rules, "parte1", "version 2.1.0\n")
+        assert status != 0 and errors.splitlines()[-1].endswith(": main.c"), errors
 
 
 def test_the_scenes_that_the_last_release_saved_end_with_their_violation():
