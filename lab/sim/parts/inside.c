@@ -64,6 +64,10 @@ int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder,
     if (sim.current->gets_foreign_disk) {
         fill_foreign_disk(disk);
     }
+    if (sim.current->gets_old_disk) {
+        sim.current->gets_old_disk = false;
+        *disk = (struct sim_disk){.group = disk->group};
+    }
     disk->log = log;
     disk->updates.count = disk->written;
     log->applied = applied;
