@@ -23,9 +23,10 @@ add_declarations() {
 
 # add_member STRUCT NAME DECLARATION
 add_member() {
-    struct="/^struct $1 {/,/^};/"
+    end='/^\(\w.*\)\?};/' # an earlier addition stands before the brace
+    struct="/^struct $1 {/,$end"
     if ! sed -n "$struct p" "$file" | grep -E "\\b$2[;,[]" >/dev/null; then
-        sed -i "$struct s/^};/$3; };/" "$file"
+        sed -i "$struct { $end s/};/$3; };/; }" "$file"
     fi
 }
 
