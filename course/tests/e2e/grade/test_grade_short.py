@@ -181,7 +181,6 @@ def long_paxos_and_the_chat_are_graded_and_a_page_is_in_the_teachers_language():
             assert "reinicia" in page(folder, "bia") and "killed" not in page(folder, "bia")
 
 
-# Tier: submission
 def long_a_project_is_graded_only_by_its_name():
     path = "parte1-multicast/short/short.c"
     with tempfile.TemporaryDirectory() as folder:

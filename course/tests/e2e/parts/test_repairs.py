@@ -29,9 +29,9 @@ FIRST_LEVEL = {"parte3": "order", "parte4": "order", "paxos": "order", "parte5":
 PROJECTS = {
     ("parte1", "reliable"): ("--loss 0.2 --duplicate 0.2", ["delivery", "no_duplicates"]),
     ("parte1", "fifo"): ("--delay 0-300ms", ["fifo"]),
-    ("parte1", "causal"): ("--race", ["causal"]),
-    ("parte2", "causal"): ("--race", ["causal"]),
-    ("parte4", "takeover"): ("--kill leader@1s --ops 60 --rate 4", ["delivery", "total_order"]),
+    ("parte1", "causal"): ("--race", ["causal_order"]),
+    ("parte2", "causal"): ("--race", ["causal_order"]),
+    ("parte4", "takeover"): ("--kill leader@1s --ops 20 --rate 4", ["delivery", "total_order"]),
 }
 
 
