@@ -198,7 +198,7 @@ def test_durable_messages_and_acknowledged_writes_survive_a_killed_broker():
 
 
 def long_a_write_survives_a_broker_that_is_killed_right_after_its_ok():
-    """Only the broker has these writes: their receivers start after its restart, and their senders are gone."""
+    """Only the broker has these writes: their senders are killed, and their receivers start later."""
     broker = unusual_broker()
     with Store("parte2", broker, MEMBERS="node1,node2") as multipub, Store("parte3", broker) as sequenced:
         senders = multipub.start("node1"), sequenced.start("node1")

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Each kind of member that has a folder, after an ordinary slip: its folder is lost, it is an old copy, or one
-setting of the recipe is missing. No acknowledged write vanishes, and a member that cannot go on names the cause.
+"""Each kind of member that has a folder, after an ordinary slip: its folder is lost, it is an old copy, or
+one setting of the recipe is missing. No acknowledged write vanishes, and a member that cannot go on names the
+cause.
 
 To add a system, write a class with the methods of `Group`, and add its rows to SLIPS.
 """
