@@ -27,9 +27,6 @@ struct update_log {
 int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder, struct kv_store *store,
                     struct recent *applied, struct error *error);
 
-/* Returns false for a type of write that the log cannot replay. The leader must refuse it. */
-bool update_log_accepts(enum command_type type);
-
 /* These two writes are durable when the journal calls on_written, at the end of this loop iteration. */
 void update_log_append(struct update_log *log, const struct message *update);
 void update_log_begin_epoch(struct update_log *log, int64_t epoch);

@@ -13,9 +13,6 @@ struct learner_state {
     uint64_t writes;   /* the number of applied writes; a write's number is its version */
 };
 
-/* Returns false for a type of write that learner_state_apply lacks. No process may accept such a command. */
-bool learner_state_knows(enum command_type type);
-
 /* Applies the next command. Returns the number of the write, or 0 for another command. */
 uint64_t learner_state_apply(struct learner_state *state, const struct paxos_operation *operation);
 

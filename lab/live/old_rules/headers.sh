@@ -68,7 +68,7 @@ parte4-leader/node.h)
 parte4-leader/recovery/update_log.h)
     sed -i '1i #include "common/system/path.h"' "$file"
     add_member update_log group 'int64_t group; char folder[PATH_MAX]'
-    add_declarations update_log_keep update_log_accepts
+    add_declarations update_log_keep
     ;;
 parte5-chat/rules/change.h)
     add_member change majority 'bool majority'

@@ -91,11 +91,6 @@ int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder,
     return 0;
 }
 
-bool update_log_accepts(enum command_type type)
-{
-    return type == COMMAND_SET;
-}
-
 static void finish_write(void *argument)
 {
     struct sim_disk *disk = argument;
