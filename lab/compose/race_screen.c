@@ -56,7 +56,7 @@ void race_screen_begin(const struct part_plan *plan)
 
 /* ---- the replicas, side by side ---- */
 
-/* With five replicas, the word "deliver" and the padding of the other verbs would leave no room for the key.
+/* In a narrow column, the word "deliver" and the padding of the other verbs would leave no room for the key.
  */
 static void shorten_steps(struct column *column)
 {
@@ -82,7 +82,7 @@ static void print_replicas(const struct screen *screen, void (*fill)(struct colu
         size_t room = COLUMNS / tracker->replica_count - strlen(GAP);
         columns[i] = (struct column){.margin = GAP, .width = MIN(REPLICA_WIDTH, room)};
         fill(&columns[i], screen, &tracker->replicas[i]);
-        if (tracker->replica_count == RACE_REPLICAS_MAX) {
+        if (room < REPLICA_WIDTH) {
             shorten_steps(&columns[i]);
         }
         if (columns[i].count == 0) {

@@ -37,13 +37,14 @@ def test_after_the_demo_of_parte1_the_guide_shows_the_order_and_the_loss():
         group.race()
         guide.ends_with(
             "node1  node2  node3",
-            "deliver k1 = A  deliver k1 = A  deliver k1 = B",
-            "deliver k1 = B  deliver k1 = B  deliver k1 = A",
-            "deliver k2 = C  deliver k2 = C",
-            "k1 is B  k1 is B  k1 is A",
-            "k2 is C  k2 is C  k2 is not set",
-            DIFFER.replace(" x:", " k1:"),
-            "… node3 has not delivered k2 = C",
+            "deliver demo1 = A  deliver demo1 = A  deliver demo1 = B",
+            "deliver demo1 = B  deliver demo1 = B  deliver demo1 = A",
+            "deliver demo2 = C  deliver demo2 = C",
+            "demo1 is B  demo1 is B  demo1 is A",
+            "demo2 is C  demo2 is C  demo2 is not set",
+            "✗ the replicas differ on demo1: same writes, different",
+            "orders",
+            "… node3 has not delivered demo2 = C",
         )
 
 
