@@ -4,6 +4,7 @@
 #include "common/system/file.h"
 #include "common/system/program.h"
 #include "lab/base/subprocess.h"
+#include "lab/plan/source_paths.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -51,7 +52,9 @@ int run_find_program(const struct part_plan *plan, char *out, size_t size, struc
 
 /* ---- Ordem's sources ---- */
 
-#define SOURCES_MARK "lab/lab.mk" /* earlier releases have it, too */
+/* The mark is a part of the Makefile, which an installed lab lacks. Sources with other paths do not
+ * count, because the lab could not call their scripts. */
+#define SOURCES_MARK HARNESS_FOLDER "/flags.mk"
 
 /* Shortens `folder` until it contains `path`. */
 static bool go_up_to(const char *path, char *folder)

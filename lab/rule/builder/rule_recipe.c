@@ -3,6 +3,7 @@
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/base/encoding.h"
+#include "lab/plan/source_paths.h"
 #include "lab/rule/rule_program.h"
 #include "lab/rule/rule_source.h"
 
@@ -12,7 +13,6 @@
 
 #define OWN_FOLDER "ordem-lab" /* in the build; no package or module can have this name */
 #define LIBRARIES  "examples/languages"
-#define HOSTS      "lab/rule/host"
 
 struct build {
     struct rule_recipe *recipe;
@@ -62,7 +62,7 @@ static int prepare_python(const struct build *build)
                   LIST_OF("env", "PYTHONHASHSEED=0", "python3", "-B", host, "run", rule, home));
     bool is_copied = copy(build, build->path, "", basename(build->path)) == 0 &&
                      copy_from_top(build, LIBRARIES "/ordem.py", "") == 0 &&
-                     copy_from_top(build, HOSTS "/rule_main.py", "") == 0;
+                     copy_from_top(build, HOSTS_FOLDER "/rule_main.py", "") == 0;
     return is_copied ? 0 : ERROR_FILE;
 }
 
@@ -253,7 +253,7 @@ static int prepare_java(const struct build *build)
     const char *package = project.library_package;
     const char *package_line = package[0] != '\0' ? PATH_OF("package %s; ", package) : "";
     bool is_copied = copy_from_top(build, LIBRARIES "/Ordem.java", package_line) == 0 &&
-                     copy_from_top(build, HOSTS "/RuleMain.java", "") == 0;
+                     copy_from_top(build, HOSTS_FOLDER "/RuleMain.java", "") == 0;
     return is_copied ? 0 : ERROR_FILE;
 }
 
