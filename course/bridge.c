@@ -1,5 +1,5 @@
-/* Gives the lab the course's commands (lab/bridge/course.h). */
-#include "lab/bridge/course.h"
+/* Gives the lab the course's commands (lab/base/bridge/course.h). */
+#include "lab/base/bridge/course.h"
 
 #include "course/engine/command/try_exercise.h"
 #include "course/engine/exercise/exercise.h"
@@ -9,7 +9,7 @@
 #include "course/live/exercise_backend.h"
 #include "course/live/scene_code.h"
 #include "lab/base/encoding.h"
-#include "lab/rule/builder/try_build.h"
+#include "lab/try/builder/try_build.h"
 
 #include <stdlib.h>
 #include <unistd.h>

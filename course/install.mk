@@ -13,7 +13,7 @@ install_remark = $(if $(word 2,$(ready_files)),,Handouts will lack the page or l
 course_code = $(addprefix course/,course.mk bridge.c adapter engine grade live page)
 handout_patterns = exercises/*/rule/*.* $(addprefix course/,docs/node*.md docs/real*.md docs/laptops*.md)
 handout_patterns += $(addprefix course/,examples/*.* examples/*/* engine/sources* grade/handout/templates/*)
-handout_sources = $(shipped_core) $(call shipped_in,Makefile LICENSE tools po $(course_code)) $(own_scenes) \
+handout_sources = $(shipped_core) $(call shipped_in,Makefile LICENSE tools $(course_code)) $(own_scenes) \
 	$(wildcard $(handout_patterns))
 
 manual = $(call files_in,course course/docs course/docs/pictures exercises/*/rule,md webp)

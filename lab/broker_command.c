@@ -10,7 +10,7 @@
  *     anything else                                         error SENTENCE */
 #include "common/base/words.h"
 #include "common/system/path.h"
-#include "lab/options/options.h"
+#include "lab/run/options/options.h"
 #include "lab/run/run_host.h"
 
 #include <poll.h>

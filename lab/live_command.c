@@ -10,11 +10,11 @@
  *     scene_list.c                finds the scenes
  *     scene.c, cue.c              parse a scene, and each of its actions */
 #include "common/system/directory.h"
-#include "lab/bridge/course.h"
-#include "lab/live/foreign_code.h"
-#include "lab/live/session.h"
-#include "lab/options/options.h"
-#include "lab/run/run_folder.h"
+#include "lab/base/bridge/course.h"
+#include "lab/judge/history/run_folder.h"
+#include "lab/run/options/options.h"
+#include "lab/show/live/foreign_code.h"
+#include "lab/show/live/session.h"
 
 static bool has_exercise(const struct scene_list *scenes)
 {

@@ -7,10 +7,10 @@ in_test_folders = $(wildcard $(addsuffix /$(1),$(test_folders)))
 # unit/ has the folders of the sources.
 unit_sources := $(sort $(foreach folder,$(call in_test_folders,unit),$(shell find $(folder) -name 'test_*.c')))
 unit_tests := $(patsubst %.c,$(OUT)/%,$(unit_sources))
-sim_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/sim/test_*.c))
+sim_tests := $(patsubst %.c,$(OUT)/%,$(wildcard tests/sim/*/test_*.c))
 script_tests := $(call in_test_folders,e2e/*/test_*.py) $(wildcard tests/interop/test_*.py)
 paxos_sims := $(filter %/test_paxos %/test_paxos_tiny,$(sim_tests))
-chat_sims := $(filter $(OUT)/tests/sim/test_chat_%,$(sim_tests))
+chat_sims := $(filter $(OUT)/tests/sim/try/test_chat_%,$(sim_tests))
 tool_programs := $(patsubst %.c,$(OUT)/%,$(call in_test_folders,tools/*.c))
 bench_programs := $(patsubst %.c,$(OUT)/%,$(filter-out %/pipeline.c,$(wildcard tests/bench/*.c)))
 fuzzer_sources := $(call in_test_folders,fuzz/fuzz_*.c)
@@ -57,7 +57,7 @@ test-quick: ## all quick tests, also those with a browser or a JDK
 test-plain test-sample: test-%:
 	@$(call run_suite,$*)
 
-test-long: $(OUT)/tests/sim/test_judge_differential $(OUT)/tests/sim/test_chat_sequences
+test-long: $(OUT)/tests/sim/judge/test_judge_differential $(OUT)/tests/sim/try/test_chat_sequences
 test-long: ## the slower tests: searches, classrooms, clusters, the page
 	@$(call run_suite,long)
 
@@ -108,11 +108,11 @@ $(unit_tests) $(sim_tests): private LDLIBS += $$(pkg-config --libs cmocka)
 $(OUT)/tests/bench/paxos_blaster: $(OUT)/obj/tests/bench/pipeline.o
 
 # The other simulations test the judge with the logs of a simulated Parte 1.
-sim_sources := $(filter-out tests/sim/test_%,$(wildcard tests/sim/*.c)) parte1-multicast/order.c
+sim_sources := $(filter-out tests/sim/judge/test_%,$(wildcard tests/sim/judge/*.c)) parte1-multicast/order.c
 $(filter-out $(chat_sims) $(paxos_sims),$(sim_tests)): $(call objects,$(sim_sources))
 
 # The second simulation of Paxos has rules with tiny limits. They take the place of those in libpaxos.a.
-$(OUT)/tests/sim/test_paxos_tiny: $(patsubst %.c,$(OUT)/obj/%.tiny.o,$(wildcard paxos/rules/*.c))
+$(OUT)/tests/sim/try/test_paxos_tiny: $(patsubst %.c,$(OUT)/obj/%.tiny.o,$(wildcard paxos/rules/*.c))
 $(OUT)/obj/paxos/%.tiny.o: private ALL_CPPFLAGS += -DPAXOS_TINY_LIMITS
 $(OUT)/obj/paxos/%.tiny.o: paxos/%.c $(compile_stamp) | ready
 	$(compile)
@@ -130,8 +130,9 @@ fuzz_flags := $(standard) -gline-tables-only -O1 -fno-sanitize-recover=all
 fuzzed_sources := $(core_sources) $(net_sources) $(lab_sources) $(paxos_sources) $(chat_sources)
 
 # No fuzzer links these parts of the lab.
-not_fuzzed := compose demo guide play run sim
-fuzzed_sources := $(filter-out $(not_fuzzed:%=lab/%/%) $(wildcard lab/*.c lab/live/*.c),$(fuzzed_sources))
+not_fuzzed := $(wildcard $(addsuffix /*.c,lab lab/run lab/show/live)) lab/compose/% lab/show/demo/% lab/show/play/%
+not_fuzzed += lab/try/order_search/% lab/try/short/%
+fuzzed_sources := $(filter-out $(not_fuzzed),$(fuzzed_sources))
 
 build/fuzz/libfuzzed.a: $(patsubst %.c,build/fuzz/obj/%.o,$(fuzzed_sources))
 	$(archive)

@@ -1,8 +1,8 @@
-/* Translation with gettext: English in the sources, Brazilian Portuguese in po/pt_BR.po. Log files, wire
- * formats and the names of fields and settings are never translated.
+/* Translation with gettext: English in the sources, Brazilian Portuguese in common/po/pt_BR.po. Log files,
+ * wire formats and the names of fields and settings are never translated.
  *
  * Some functions, such as error_set, translate their arguments and need no mark; tools/words lists them.
- * `make words` updates po/pt_BR.po from the sources. */
+ * `make words` updates common/po/pt_BR.po from the sources. */
 #ifndef ORDEM_WORDS_H
 #define ORDEM_WORDS_H
 

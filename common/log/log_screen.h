@@ -1,5 +1,5 @@
 /* The log line for people. A terminal, a pipe and Compose all get it, and the judge reads it
- * (lab/logs/screen_line.h). common/short/command.c writes the same line for the short programs.
+ * (lab/judge/logs/screen_line.h). common/short/command.c writes the same line for the short programs.
  *
  *     TIME NODE EVENT [FAULT] [[#SEQ [epoch=N]] TYPE [KEY[=VALUE]] SENDER:ID] ["SENTENCE"] [NAME=VALUE]…
  *

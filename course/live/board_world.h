@@ -3,8 +3,8 @@
 #define ORDEM_BOARD_WORLD_H
 
 #include "course/engine/world/world.h"
-#include "lab/diagram/diagram.h"
-#include "lab/live/board.h"
+#include "lab/base/diagram/diagram.h"
+#include "lab/show/live/board.h"
 
 /* The request that a client makes with one of the world's offers. */
 const struct symbol *world_offered_request(const struct world *world, const struct move *offer);

@@ -3,7 +3,7 @@
 #ifndef ORDEM_EXERCISE_BACKEND_H
 #define ORDEM_EXERCISE_BACKEND_H
 
-#include "lab/live/backend.h"
+#include "lab/show/live/backend.h"
 
 extern const struct backend_kind exercise_backend;
 

@@ -4,7 +4,7 @@
 
 #include "course/engine/exercise/exercise.h"
 #include "course/engine/program/solution.h"
-#include "lab/live/scene/scene.h"
+#include "lab/show/live/scene/scene.h"
 
 /* Opens the exercise that the scene names. ERROR_CONFIG. */
 int scene_code_open_exercise(const struct scene *scene, struct exercise *exercise, struct error *error);

@@ -4,7 +4,7 @@
 #define ORDEM_SCENE_RUN_H
 
 #include "course/engine/world/world.h"
-#include "lab/live/board.h"
+#include "lab/show/live/board.h"
 
 /* The caller sets the first two fields, zeroes the others, and frees the world. */
 struct scene_run {

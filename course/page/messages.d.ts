@@ -167,7 +167,7 @@ interface Story {
   nodes: number;
   /** With it, the engine can repeat a run of the search. */
   trace: string;
-  /** HTML and CSS from lab/diagram, which escapes all texts. */
+  /** HTML and CSS from lab/base/diagram, which escapes all texts. */
   diagram: string;
   style: string;
   lines: StoryLine[];

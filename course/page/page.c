@@ -3,7 +3,7 @@
 
 #include "common/base/words.h"
 #include "course/grade/base/files.h"
-#include "lab/diagram/diagram.h"
+#include "lab/base/diagram/diagram.h"
 
 #include <openssl/evp.h>
 

@@ -16,12 +16,12 @@ $(page_tools): course/page/package.json course/page/package-lock.json | ready
 # ---- the engine as WebAssembly ----
 
 wasm_folders := $(addprefix course/engine/,base command exercise program score search story system/catalogue nemesis world)
-wasm_folders += course/page/port lab/diagram
+wasm_folders += course/page/port lab/base/diagram
 wasm_modules := $(addprefix common/,config memory json/json json/json_scan system/path)
 wasm_modules += $(addprefix common/base/,buffer error random text words_locale)
 wasm_modules += $(addprefix lab/base/,arguments encoding program_image wrap)
-wasm_modules += $(addprefix lab/,judge/linearizability live/board live/scene/cue live/scene/scene plan/schedule)
-wasm_modules += lab/logs/log_message lab/rule/tried_code course/live/board_world course/live/scene_run
+wasm_modules += lab/base/plan/schedule lab/judge/linearizability $(addprefix lab/show/live/,board scene/cue scene/scene)
+wasm_modules += lab/judge/logs/log_message lab/base/rule/tried_code course/live/board_world course/live/scene_run
 wasm_objects := $(patsubst %.c,$(wasm_out)/%.o,$(wildcard $(wasm_folders:=/*.c)) $(wasm_modules:=.c))
 
 # The code of `lab live` includes these. The page calls nothing that needs the library of cJSON.
@@ -43,7 +43,7 @@ $(page_out)/engine.wasm: $(wasm_objects)
 
 course_scenes := $(wildcard course/scenes/*.scene)
 course_recordings := $(course_scenes:course/scenes/%.scene=$(page_out)/scenes/%.html)
-course_inputs := $(wildcard course/scenes/programs/*.py lab/live/page/* lab/diagram/*)
+course_inputs := $(wildcard course/scenes/programs/*.py lab/show/live/page/* lab/base/diagram/*)
 
 $(course_recordings): $(page_out)/scenes/%.html: course/scenes/%.scene $(course_inputs) | $(OUT)/lab
 	$(call say,SCENE,$@)

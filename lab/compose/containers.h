@@ -9,7 +9,7 @@
 #include "lab/compose/excerpt.h"
 #include "lab/compose/readiness.h"
 #include "lab/compose/writer.h"
-#include "lab/race/script.h"
+#include "lab/run/race/script.h"
 #include "lab/run/run_host.h"
 
 #define RACE_ANSWERS      "clients.txt" /* in the folder `out` */

@@ -6,8 +6,8 @@
 #include "common/system/file.h"
 #include "common/term/line_fifo.h"
 #include "lab/compose/group_log.h"
-#include "lab/play/log_view.h"
 #include "lab/run/run_host.h"
+#include "lab/show/play/log_view.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
 #ifndef ORDEM_WRITER_H
 #define ORDEM_WRITER_H
 
-#include "lab/plan/part_plan.h"
-#include "lab/race/tracker.h"
+#include "lab/base/plan/part_plan.h"
 #include "lab/run/child.h"
+#include "lab/run/race/tracker.h"
 
 struct writer_options {
     const struct part_plan *plan;

@@ -1,10 +1,10 @@
 /* Judges a failover test, a run in which the lab kills a member. The clients must be served while it is down,
- * and no acknowledged command may be lost. report/matrix.h defines what it means to survive. */
+ * and no acknowledged command may be lost. tables/matrix.h defines what it means to survive. */
 #ifndef ORDEM_FAILOVER_H
 #define ORDEM_FAILOVER_H
 
+#include "lab/base/plan/run_options.h"
 #include "lab/judge/judge.h"
-#include "lab/plan/run_options.h"
 
 /* Fills the verdict; the caller frees its explanation. Returns NULL, or the reason why the failover test
  * shows nothing. */

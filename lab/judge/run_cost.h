@@ -3,7 +3,7 @@
 #ifndef ORDEM_RUN_COST_H
 #define ORDEM_RUN_COST_H
 
-#include "lab/history/history.h"
+#include "lab/judge/history/history.h"
 
 #define COST_ROWS_MAX 6
 #define COST_UNLOGGED (-1)

@@ -1,8 +1,8 @@
 /* Reads any bytes as a file for `lab compare`: unpacks, decodes and joins its lines, and judges them. */
-#include "lab/history/log_source.h"
+#include "lab/judge/history/log_source.h"
 #include "lab/judge/judge.h"
-#include "lab/logs/log_plain.h"
-#include "lab/logs/screen_line.h"
+#include "lab/judge/logs/log_plain.h"
+#include "lab/judge/logs/screen_line.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <sys/mman.h>

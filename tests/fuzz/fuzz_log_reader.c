@@ -1,8 +1,8 @@
 /* Reads any bytes as a log, judges it, and writes the reports. Nothing may crash, and each violation needs a
  * count and evidence. */
 #include "lab/judge/judge.h"
-#include "lab/logs/log_record.h"
-#include "lab/report/report.h"
+#include "lab/judge/logs/log_record.h"
+#include "lab/judge/report/report.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <fcntl.h>

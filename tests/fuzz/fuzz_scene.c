@@ -1,5 +1,5 @@
 /* Any file is either a scene that lab live can play, or gets a message with its line. */
-#include "lab/live/scene/scene.h"
+#include "lab/show/live/scene/scene.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

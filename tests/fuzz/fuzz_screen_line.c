@@ -1,7 +1,7 @@
 /* The line for people. The reader must survive any bytes. And whatever text a command has, the reader must
  * get the same fields from the writer's line as from the JSON line. */
 #include "common/log/log_screen.h"
-#include "lab/logs/screen_line.h"
+#include "lab/judge/logs/screen_line.h"
 #include "tests/fuzz/fuzz.h"
 
 static void read_lines(struct log_line_reader *reader, struct text rest)

@@ -1,7 +1,7 @@
 #include "course/engine/real_command/chart.h"
 
 #include "common/base/words.h"
-#include "lab/diagram/diagram.h"
+#include "lab/base/diagram/diagram.h"
 
 #include <limits.h>
 

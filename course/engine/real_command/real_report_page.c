@@ -8,8 +8,8 @@
 #include "course/engine/base/body.h"
 #include "course/engine/real_command/real_figures.h"
 #include "course/engine/real_command/real_words.h"
-#include "lab/diagram/diagram.h"
-#include "lab/diagram/html.h"
+#include "lab/base/diagram/diagram.h"
+#include "lab/base/diagram/html.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #define ORDEM_ENGINE_STORY_H
 
 #include "course/engine/world/world.h"
-#include "lab/diagram/diagram.h"
+#include "lab/base/diagram/diagram.h"
 
 enum story_detail {
     STORY_SHORT, /* repeated rounds share a line */

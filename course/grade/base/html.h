@@ -2,7 +2,7 @@
 #ifndef ORDEM_GRADE_HTML_H
 #define ORDEM_GRADE_HTML_H
 
-#include "lab/diagram/html.h"
+#include "lab/base/diagram/html.h"
 
 /* Appends the head of a page, and its heading. */
 void html_start(struct buffer *out, const char *title);

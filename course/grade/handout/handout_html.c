@@ -2,7 +2,7 @@
 
 #include "course/grade/base/files.h"
 #include "course/page/page.h"
-#include "lab/diagram/html.h"
+#include "lab/base/diagram/html.h"
 
 #include <ctype.h>
 #include <md4c-html.h>

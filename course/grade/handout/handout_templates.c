@@ -3,8 +3,8 @@
 #include "course/grade/base/files.h"
 #include "course/grade/task/skeletons.h"
 #include "course/page/page.h"
+#include "lab/base/diagram/html.h"
 #include "lab/base/encoding.h"
-#include "lab/diagram/html.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "course/grade/base/html.h"
 #include "course/grade/results/gradebook.h"
 #include "course/grade/results/level_table.h"
-#include "lab/diagram/diagram.h"
+#include "lab/base/diagram/diagram.h"
 
 #include <ctype.h>
 #include <math.h>

@@ -1,7 +1,7 @@
 /* Compiles a submitted short program, and tries it at each level that has points.
  *
  * The simulation and the student's processes share one sandbox, because a run starts many processes. They are
- * two programs, so the student's code cannot write the result (lab/sim/short/process.h). */
+ * two programs, so the student's code cannot write the result (lab/try/short/process.h). */
 #ifndef ORDEM_TRIAL_SHORT_H
 #define ORDEM_TRIAL_SHORT_H
 

@@ -6,7 +6,7 @@
 #include "course/engine/world/world_clock.h"
 #include "course/live/board_world.h"
 #include "course/page/port/news.h"
-#include "lab/diagram/label.h"
+#include "lab/base/diagram/label.h"
 
 #define LULL_EVENTS 10
 

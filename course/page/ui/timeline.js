@@ -58,7 +58,7 @@ export function drawTimeline(story) {
   const below = make("div", { class: "remarks" }, ...closing.map(drawLine));
 
   part("diagram-style").textContent ||= story.style; // a change would restyle the whole page
-  part("story").innerHTML = story.diagram; // lab/diagram escapes all texts
+  part("story").innerHTML = story.diagram; // lab/base/diagram escapes all texts
   part("story").prepend(above);
   part("story").append(below);
   return entries.map((entry) => drawEntry(entry, above));

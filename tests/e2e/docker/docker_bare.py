@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`make PART` in a bare container, with only the part's folder, common/, po/, tools/ and the Makefile.
+"""`make PART` in a bare container, with only the part's folder, common/, tools/ and the Makefile.
 
 The container starts with only make and gcc, so make must install each library that the part needs.
 Prints TAP. `make test-docker` runs it; FOLDERS=parte1,paxos selects folders.
@@ -12,7 +12,7 @@ import sys
 from containers import PROJECT, check, fresh_clone, main, run
 
 IMAGE = f"{PROJECT}-bare"
-SHARED = {"Makefile", "common", "po", "tools"}
+SHARED = {"Makefile", "common", "tools"}
 EVERY_PART = {"libuv1-dev", "libedit-dev", "uthash-dev", "gettext", "pkg-config"}
 BROKERED = {"librabbitmq-dev", "libssl-dev", "libnghttp2-dev"}
 PACKAGES = {

@@ -31,7 +31,14 @@ CONTEXT_FILES = {
     "context.yml": f"services: {{list: {{image: {IMAGE}, build: {{dockerfile: context.Dockerfile}}}}}}\n",
 }
 SOURCES = [f"{folder}/**/*.[chS]" for folder in ("common", "lab", "parte*", "paxos")]
-SOURCES += ["Makefile", "po/*.po", "lab/**/*.mk", "common/web/*", "lab/*/page/**/*", "paxos/page/**/*"]
+SOURCES += [
+    "Makefile",
+    "common/po/*.po",
+    "lab/**/*.mk",
+    "common/web/*",
+    "lab/*/*/page/**/*",
+    "paxos/page/**/*",
+]
 SOURCES += ["parte*/**/*.sh", "course/course.mk", "course/*.c", "course/[!t]*/**/*.[ch]"]
 NEEDLESS = re.compile(r"\.(md|yml)$|^(course/)?tests/|^(lab|course)/[^.]*$")
 SAVED_FILES = [f"paxos/{name}" for name in ("run.log", "data/acceptor-1/state", "rules/notes.txt")]

@@ -612,7 +612,7 @@ def test_a_pattern_drops_no_line_silently():
 
 def long_the_judge_agrees_with_brute_force_on_many_histories():
     subprocess.run(
-        [program("tests/sim/test_judge_differential")],
+        [program("tests/sim/judge/test_judge_differential")],
         env=os.environ | {"HISTORIES": "200000"},
         check=True,
         stdout=subprocess.DEVNULL,

@@ -73,7 +73,7 @@ def check_edited(commit, part, *names, **environment):
 
 def test_the_hashes_of_the_shipped_rules_are_current():
     header = subprocess.check_output([f"{ROOT}/tools/shipped-rules", "--print"], text=True)
-    assert Path(ROOT, "lab/rule/builder/shipped_rules.h").read_text() == header, "run tools/shipped-rules"
+    assert Path(ROOT, "lab/try/builder/shipped_rules.h").read_text() == header, "run tools/shipped-rules"
 
 
 def test_only_a_scene_up_to_version_2_0_0_is_migrated():

@@ -21,7 +21,7 @@ from rabbitmq import shared_broker
 from released import unpack as unpack_release
 from tap import main
 
-# The first columns of a block, as lab/html/html_blocks.c writes them.
+# The first columns of a block, as lab/judge/html/html_blocks.c writes them.
 COLUMNS = "kind process time command cause flags file line seq epoch ordem_local place life a b c".split()
 
 PAXOS = "paxos --ops 30 --rate 40 --reads 0 --delay 0-10ms"

@@ -188,18 +188,18 @@ def test_make_runs_one_test_in_c():
 def test_only_takes_a_folder_of_the_sources():
     acceptor = "build/tests/unit/paxos/rules/test_paxos_acceptor"
     pages = "build/tests/unit/paxos/wire/test_paxos_pages"
-    chat = "build/tests/sim/test_chat_rules"
-    judge = "build/tests/sim/test_judge_seq"
-    parte1 = "build/tests/sim/test_parte1"
+    chat = "build/tests/sim/try/test_chat_rules"
+    judge = "build/tests/sim/judge/test_judge_seq"
+    parte1 = "build/tests/sim/judge/test_parte1"
     search = "build/course/tests/unit/engine/search/test_search"
     cases = {
         "paxos/rules": [acceptor],
         "./paxos/": [acceptor, pages],
         "lab/judge": [judge],
-        "lab/history": [judge],
+        "lab/judge/history": [judge],
         "parte5-chat": [chat],
         "lab/judg": [],
-        "lab/options": [],
+        "lab/run/options": [],
         "parte1-multicast/": [parte1],
         "unit/test_paxos_p": [pages],
         "tests/sim": [chat, judge, parte1],

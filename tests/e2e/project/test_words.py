@@ -14,7 +14,7 @@ from ordem import HAS_COURSE, LIMIT, ROOT, environment_without, lab, program, sc
 from parte1_group import Group, command
 from tap import main
 
-CATALOGUE = os.path.join(ROOT, "po", "pt_BR.po")
+CATALOGUE = os.path.join(ROOT, "common/po", "pt_BR.po")
 
 # These sources write data for programs or for our own web page, so they need no translation.
 DATA = (
@@ -77,7 +77,7 @@ def test_every_text_is_translated_and_no_translation_is_left_over():
         left_over = ["--only-obsolete"] if HAS_COURSE else []  # the catalogue also has the course's texts
         for what in ("--untranslated", "--only-fuzzy", *left_over):
             found = tool("msgattrib", what, merged)
-            assert found == "", f"{what}: make words, then edit po/pt_BR.po:\n{found}"
+            assert found == "", f"{what}: make words, then edit common/po/pt_BR.po:\n{found}"
         tool("msgfmt", "--check-format", "--check-domain", "--output-file", os.devnull, merged)
 
 

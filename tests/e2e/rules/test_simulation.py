@@ -116,7 +116,7 @@ def simulation_of(folder, source):
         done = subprocess.run(
             [
                 "sh",
-                f"{ROOT}/lab/sim/harness/compile",
+                f"{ROOT}/lab/try/harness/compile",
                 "simulation",
                 folder,
                 f"{work}/changed.c",

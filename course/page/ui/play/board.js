@@ -42,7 +42,7 @@ export function describeMoves(moves, take) {
   });
 }
 
-/** The fields of a label of lab/diagram, with its cells as a list.
+/** The fields of a label of lab/base/diagram, with its cells as a list.
  * @param {string} label HTML, in which all texts are escaped */
 function fieldsOf(label) {
   const { content } = make("template", { innerHTML: label });

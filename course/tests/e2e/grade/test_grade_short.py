@@ -156,7 +156,7 @@ def long_each_include_means_what_it_means_in_the_students_clone():
         "alone": {"short.c": relative},
         "root": {SHORT: f'{header}\n#include "{own}/mine.h"\n', f"{own}/mine.h": model},
         "source": {"short.c": f'{header}\n#include "work.c"\n', "work.c": model},
-        "script": {SHORT: UNEDITED + "wrong", "lab/sim/short/compile": "exit 0"},
+        "script": {SHORT: UNEDITED + "wrong", "lab/try/short/compile": "exit 0"},
     }
     with tempfile.TemporaryDirectory() as folder:
         for student, files in submissions.items():

@@ -16,7 +16,7 @@ from tap import main
 NOT_SHIPPED = re.compile(r"(\.md|\.yml|Dockerfile|/Makefile)$|^lab/lesson/.*\.(json|ts)$")
 
 # A container reads these from the mounted clone, or does not need them.
-NOT_IN_IMAGES = re.compile(r"(/compile|\.py|\.java|^common/part\.mk)$|^lab/(lesson|live/old_rules)/")
+NOT_IN_IMAGES = re.compile(r"(/compile|\.py|\.java|^common/part\.mk)$|^lab/(lesson|show/live/old_rules)/")
 
 
 def words_of(*command):

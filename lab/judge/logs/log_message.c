@@ -1,0 +1,170 @@
+#include "lab/judge/logs/log_message.h"
+
+#include "common/base/words.h"
+
+/* ---- fields ---- */
+
+const cJSON *logged_member(const cJSON *object, const char *name)
+{
+    return cJSON_GetObjectItemCaseSensitive(object, name);
+}
+
+const char *logged_string(const cJSON *object, const char *name)
+{
+    const char *string = cJSON_GetStringValue(logged_member(object, name));
+    return string != NULL ? string : "";
+}
+
+int logged_number(const cJSON *object, const char *name)
+{
+    const cJSON *number = logged_member(object, name);
+    return number != NULL ? number->valueint : 0;
+}
+
+bool logged_is(const cJSON *object, const char *name, const char *words)
+{
+    return text_is_one_of(text_of(logged_string(object, name)), words);
+}
+
+void log_message_append(char *out, size_t size, const char *string)
+{
+    strncat(out, string, text_cut(text_of(string), size - strlen(out) - 1).length);
+}
+
+static void append_item(char list[MESSAGE_TEXT_MAX], const char *item)
+{
+    if (list[0] != '\0') {
+        log_message_append(list, MESSAGE_TEXT_MAX, ", ");
+    }
+    log_message_append(list, MESSAGE_TEXT_MAX, item);
+}
+
+/* ---- commands ---- */
+
+void log_message_add_assignment(struct log_message *message, const char *key, const cJSON *value)
+{
+    APPEND(message->text, key);
+    APPEND(message->text, " = ");
+    if (cJSON_IsString(value)) {
+        APPEND(message->text, cJSON_GetStringValue(value));
+    } else if (value != NULL) {
+        char *json = cJSON_PrintUnformatted(value);
+        APPEND(message->text, json);
+        cJSON_free(json);
+    }
+}
+
+static void add_command(struct log_message *message, const cJSON *command)
+{
+    if (logged_is(command, "operation", "SET WRITE")) { /* as the client of Paxos sends it */
+        log_message_add_assignment(message, logged_string(command, "resource"),
+                                   logged_member(command, "data"));
+    } else if (logged_is(command, "command_type", "SET")) {
+        log_message_add_assignment(message, logged_string(command, "key"), logged_member(command, "value"));
+    } else if (logged_is(command, "command_type", "publish")) {
+        APPEND(message->text, logged_string(command, "value"));
+    } else {
+        APPEND(message->text, logged_string(command, "command_type"));
+        APPEND(message->text, logged_member(command, "key") != NULL ? " " : "");
+        APPEND(message->text, logged_string(command, "key"));
+    }
+}
+
+/* ---- Paxos; the formats are in paxos/wire/message_json.h ---- */
+
+static void read_ballot(struct log_message *message, const cJSON *object)
+{
+    if (logged_number(object, "proposalNumber") > 0) {
+        snprintf(message->label, sizeof message->label, "%d.%d", logged_number(object, "proposalNumber"),
+                 logged_number(object, "proposerId"));
+    }
+}
+
+struct log_message log_message_of_proposal(const cJSON *proposal)
+{
+    struct log_message message = {.number = logged_number(proposal, "instanceId")};
+    const cJSON *commands = logged_member(proposal, "value");
+
+    read_ballot(&message, proposal);
+    for (int i = 0; i < cJSON_GetArraySize(commands); i++) {
+        append_item(message.text, "");
+        add_command(&message, cJSON_GetArrayItem(commands, i));
+    }
+    if (message.number > 0 && message.text[0] == '\0') {
+        APPEND(message.text, "no-op");
+    }
+    return message;
+}
+
+static void add_proposal(struct log_message *message, const cJSON *object)
+{
+    struct log_message proposal = log_message_of_proposal(object);
+
+    message->number = proposal.number;
+    read_ballot(message, object);
+    append_item(message->text, proposal.text);
+    append_item(message->detail, STRING_OF("#%d %s", (int)proposal.number, proposal.text));
+    if (strcmp(message->kind, "promise") == 0) { /* a promise has two ballots */
+        APPEND(message->detail, STRING_OF(" (%s)", proposal.label));
+    }
+}
+
+static void read_paxos_body(struct log_message *message, const cJSON *body)
+{
+    const cJSON *proposals =
+        logged_member(body, logged_member(body, "proposals") != NULL ? "proposals" : "accepted");
+    const cJSON *instances = logged_member(body, "instances");
+
+    for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
+        add_proposal(message, cJSON_GetArrayItem(proposals, i));
+    }
+    for (int i = 0; i < cJSON_GetArraySize(instances); i++) {
+        message->number = cJSON_GetArrayItem(instances, i)->valueint;
+        append_item(message->detail, STRING_OF("#%d", (int)message->number));
+    }
+    /* Phase 1 is about all instances from one on. */
+    if (message->detail[0] == '\0' && text_is_one_of(text_of(message->kind), "prepare promise")) {
+        append_item(message->detail, STRING_OF("#%d…", logged_number(body, "instanceId")));
+    }
+    read_ballot(message, body);
+}
+
+/* ---- the chat; its services are in parte5-chat/protocol.md ---- */
+
+const char *log_message_chat_step(struct text service, bool is_to_server)
+{
+    if (text_is_one_of(service, "login channel publish message")) {
+        return is_to_server ? N_("request") : N_("answer");
+    }
+    if (text_is_one_of(service, "publication private_message")) {
+        return N_("publication");
+    }
+    if (text_is(service, "replicate_ack")) {
+        return N_("ack");
+    }
+    bool is_copy =
+        text_skip(&service, "replicate_") && text_is_one_of(service, "login channel publish message changes");
+    return is_copy ? N_("copy") : NULL;
+}
+
+/* ---- a line ---- */
+
+struct log_message log_message_of_line(const cJSON *line)
+{
+    struct log_message message = {0};
+
+    message.number = logged_number(line, logged_member(line, "up_to") != NULL ? "up_to" : "seq");
+    if (message.number > 0) {
+        snprintf(message.label, sizeof message.label, "%d", (int)message.number);
+    }
+    APPEND(message.kind, logged_string(line, "kind"));
+    APPEND(message.uuid, logged_string(line, "message_uuid"));
+    APPEND(message.from, logged_string(line, "sender_id"));
+    add_command(&message, line);
+    if (logged_member(line, "body") != NULL) {
+        cJSON *body = cJSON_Parse(logged_string(line, "body"));
+        read_paxos_body(&message, body);
+        cJSON_Delete(body);
+    }
+    return message;
+}

@@ -1,0 +1,146 @@
+#include "lab/try/builder/rule_copy.h"
+
+#include "common/system/directory.h"
+#include "lab/base/rule/tried_code.h"
+#include "lab/try/builder/shipped_rules.h"
+#include "lab/try/order_search/try.h"
+
+#include <dirent.h>
+#include <fnmatch.h>
+#include <openssl/sha.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define SOURCE_MAX (1024 * 1024)
+
+/* True if the file has the text that this version ships under its name, in the task's folder. */
+static bool is_shipped(const struct task *task, const char *name, const char *path)
+{
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+    struct buffer text = {0};
+    struct buffer line = {0};
+    bool is_listed = false;
+
+    if (file_read(path, SOURCE_MAX, &text) == 0) {
+        SHA256((const unsigned char *)buffer_string(&text), text.length, hash);
+        for (size_t i = 0; i < SHIPPED_HASH_BYTES; i++) {
+            buffer_add_format(&line, "%02x", hash[i]);
+        }
+        buffer_add_format(&line, " %s/%s", task->folder, name);
+    }
+    for (size_t i = 0; i < COUNT_OF(shipped_rules); i++) {
+        is_listed |= text_is(buffer_text(&line), shipped_rules[i]);
+    }
+    buffer_free(&text);
+    buffer_free(&line);
+    return is_listed;
+}
+
+/* Calls `visit` for each file of a copy that a compiler may get. The text is NULL if it cannot be read. */
+static void visit_sources(const char *copy,
+                          void (*visit)(const char *path, const struct buffer *text, void *context),
+                          void *context)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(copy, &entries, NULL, alphasort);
+    struct buffer text = {0};
+
+    for (int i = 0; i < count; i++) {
+        const char *path = PATH_OF("%s/%s", copy, entries[i]->d_name);
+        if (fnmatch("*.[ch]", entries[i]->d_name, 0) == 0) {
+            visit(path, file_read(path, SOURCE_MAX, &text) == 0 ? &text : NULL, context);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+    buffer_free(&text);
+}
+
+static void remove_if_unedited(const char *path, const struct buffer *text, void *task)
+{
+    if (text != NULL && is_shipped(task, basename(path), path)) {
+        unlink(path);
+    }
+}
+
+/* An exercise's file has only some functions of the rule. The rule's other functions include it. */
+static bool copy_own_rule(const struct task *task, const char *replaced, const char *path, const char *copy)
+{
+    bool is_partial = task->cluster != NULL && task->is_exercise;
+    char name[PATH_MAX];
+    struct buffer text = {0};
+
+    path_format(name, "%s%s", is_partial ? "own_" : "", replaced);
+    bool is_copied = file_read(path, SOURCE_MAX, &text) == 0 &&
+                     file_replace(PATH_OF("%s/%s", copy, name), buffer_text(&text), 0666) == 0;
+    if (is_copied && is_partial) {
+        buffer_clear(&text);
+        cluster_task_source(task->cluster, task->top, name, &text);
+        is_copied = file_replace(PATH_OF("%s/%s", copy, replaced), buffer_text(&text), 0666) == 0;
+    }
+    buffer_free(&text);
+    return is_copied;
+}
+
+/* A scene's folder is flat: the files of recovery/ lie beside the others. */
+static bool copy_sources(const char *rules, const char *copy)
+{
+    const char *recovery = PATH_OF("%s/recovery", rules);
+
+    return directory_copy(rules, "*.[ch]", copy) &&
+           (access(recovery, F_OK) != 0 || directory_copy(recovery, "*.[ch]", copy));
+}
+
+static bool copy_rules(const struct task *task, const char *replaced, const char *path, const char *copy)
+{
+    const char *rules = PATH_OF("%s/%s", task->top, task->folder);
+
+    /* The file may include headers from its folder. The task's own headers replace their namesakes. */
+    if (path != NULL && !directory_copy(PATH_OF("%.*s.", (int)(basename(path) - path), path), "*.h", copy)) {
+        return false;
+    }
+    if (!copy_sources(rules, copy)) {
+        return false;
+    }
+    visit_sources(copy, remove_if_unedited, (void *)task);
+    if (path == NULL) {
+        return true;
+    }
+    /* An unedited rule is saved only if the scene would otherwise play an edited one of the sources. */
+    bool has_edited_namesake = access(PATH_OF("%s/%s", copy, replaced), F_OK) == 0;
+    if (is_shipped(task, replaced, path) && !has_edited_namesake) {
+        return true;
+    }
+    return copy_own_rule(task, replaced, path, copy);
+}
+
+static void remember(const char *path, const struct buffer *text, void *context)
+{
+    (void)path;
+    (void)context;
+    if (text != NULL) {
+        tried_code_add(buffer_text(text));
+    }
+}
+
+void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program)
+{
+    const char *copy = PATH_OF("%s.rules", program);
+
+    if (directory_remove(copy, NULL) == 0 && copy_rules(task, replaced, path, copy)) {
+        setenv(TRY_COPY_VARIABLE, copy, 1);
+        visit_sources(copy, remember, NULL);
+    }
+}
+
+static void list_if_untried(const char *path, const struct buffer *text, void *paths)
+{
+    if (text == NULL || !tried_code_has(buffer_text(text))) {
+        arguments_add(paths, LIST_OF(path));
+    }
+}
+
+void rule_copy_list_untried(const char *copy, struct arguments *paths)
+{
+    visit_sources(copy, list_if_untried, paths);
+}

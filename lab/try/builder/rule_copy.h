@@ -1,0 +1,18 @@
+/* A copy of the edited rules that a search has tried. Each saved scene carries such a copy, so it plays the
+ * same edits after the student has changed the files again. A file is edited unless shipped_rules.h has its
+ * hash. */
+#ifndef ORDEM_RULE_COPY_H
+#define ORDEM_RULE_COPY_H
+
+#include "lab/base/arguments.h"
+#include "lab/try/builder/try_build.h"
+
+/* Copies the task's edited rules into the folder PROGRAM.rules, and names that in TRY_COPY_VARIABLE. If
+ * `path` is not NULL, that file takes the place of the rule `replaced`. Without a copy, the variable stays
+ * unset. */
+void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program);
+
+/* Appends the paths of those sources in such a copy that this user's `lab try` has never had. */
+void rule_copy_list_untried(const char *copy, struct arguments *paths);
+
+#endif

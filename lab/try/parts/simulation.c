@@ -1,0 +1,721 @@
+/* One simulated run. The processes start. In the chaos that follows, a seed chooses among all possible steps,
+ * faults included. Then the run heals: all processes return and all messages arrive. Last, the processes get
+ * SIGTERM.
+ *
+ * Only the steps of the chaos are recorded. The other phases always take the first possible step. */
+#include "lab/try/parts/simulation.h"
+
+#include "common/base/words.h"
+#include "common/loop/runtime.h"
+#include "lab/base/plan/run_options.h"
+
+#define STEPS_MAX 20000 /* a longer run counts as endless */
+
+#define DISGUISE_ODDS 6 /* one run in so many of an exercise is disguised */
+
+#define ROUND_MS 500  /* between two ticks while the run heals */
+#define QUIET_MS 4000 /* healing ends after this time without a log line */
+/* Healing also ends after this time without a delivery. It is longer than a leader waits for a state. */
+#define STUCK_MS     15000
+#define LONG_WAIT_MS 36000 /* longer than a node of Parte 3 waits for a missing command */
+#define RECOVERY_MS  12000 /* longer than any other wait of a process */
+#define UNSENT_MS    (JUDGE_UNSENT_WAIT_MS + ROUND_MS) /* for a rule that sends its writes on a slow timer */
+
+static struct scheduler {
+    struct random random;
+    unsigned steps;
+    bool has_faults, may_wait_long, deleted_queue, wiped_disk;
+    const struct sim_process *left_out; /* stays down or paused while the run heals; or NULL */
+    size_t replayed;
+} scheduler;
+
+/* ---- the possible steps ---- */
+
+/* Offers the steps of normal work, without faults. With `repairs`, processes may also start, resume and
+ * connect. */
+static void offer_work(bool repairs)
+{
+    offers_clear();
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (process == scheduler.left_out) {
+            continue;
+        }
+        if (sim_runs(process)) {
+            network_offer(process, repairs);
+            if (process->open.write != NULL) {
+                sim_offer(12, STEP_WRITE, process, 0);
+            }
+        } else if (repairs && process->paused) {
+            sim_offer(2, STEP_RESUME, process, 0);
+        } else if (repairs && (sim.chaos || !process->absent)) {
+            sim_offer(process->started ? 8 : 3, STEP_START, process, 0);
+        }
+        if (!sim.chaos && offers_exist()) {
+            return;
+        }
+    }
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (sim_runs(process)) {
+            clients_offer(process);
+        }
+    }
+}
+
+static void offer_faults(void)
+{
+    bool crashes = sim.trial->run.faults >= TRY_CRASHES;
+    bool all_may_die = crashes;
+
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        all_may_die = all_may_die && network_may_kill(process);
+        if (sim_runs(process)) {
+            network_offer_faults(process);
+            sim_offer(1, STEP_PAUSE, process, 0);
+            if (process->holds && scheduler.may_wait_long) {
+                sim_offer(60, STEP_WAIT, process, 0);
+            }
+            if ((crashes || process->number >= SIM_NODES) && network_may_kill(process)) {
+                sim_offer(process->open.write != NULL ? 6 : 2, STEP_KILL, process, 0);
+            }
+        }
+    }
+    if (sim.trial->run.faults == TRY_LIMITS && sim_has(HAS_LEADER) && sim.processes[0].up) {
+        sim_offer(6, STEP_WIPE, sim.processes, 0);
+    }
+    if (all_may_die) {
+        sim_offer(1, STEP_KILL_ALL, sim.processes, 0);
+    }
+}
+
+/* ---- taking a step ---- */
+
+static void log_lab(const char *event, const struct sim_process *process)
+{
+    sim_log("lab", event, "\"target\":\"%s\"", process->name);
+}
+
+/* Closes the connections of a process that has exited or was killed. */
+static void clean_up(struct sim_process *process)
+{
+    if (!process->up) {
+        network_drop(process);
+        clients_drop(process);
+        process->open = (struct sim_handles){0};
+        process->paused = false;
+        process->misses_some = true;
+        sim.changed_ms = sim.now_ms;
+    }
+}
+
+static void kill_process(struct sim_process *process)
+{
+    if (process->up) {
+        log_lab("kill", process);
+        process->up = false;
+        clean_up(process);
+    }
+}
+
+static void wipe_disk(struct sim_process *process, bool restores_old_copy)
+{
+    log_lab("wipe", process);
+    process->gets_old_disk = restores_old_copy;
+    if (!restores_old_copy) {
+        process->disk = NULL;
+    }
+    scheduler.wiped_disk = true;
+}
+
+/* The user of a leader that was turned away first gives it an empty folder. That does not help if the other
+ * nodes are in two groups, so the next time the user starts the named node afresh. */
+static void follow_advice(struct sim_process *leader)
+{
+    struct sim_process *loser = leader->has_changed_folder ? leader->turned_away_by : leader;
+
+    kill_process(loser);
+    wipe_disk(loser, false);
+    leader->turned_away_by = NULL;
+    leader->has_changed_folder = true;
+}
+
+static void start_process(struct sim_process *process)
+{
+    if (process->turned_away_by != NULL) {
+        follow_advice(process);
+    }
+    if (process->started) {
+        log_lab("restart", process);
+    }
+    sim.changed_ms = sim.now_ms;
+    process_start(process);
+    if (!process->up) {
+        sim.trial->result.problem = N_("a node cannot start again with the updates on its disk");
+        process->absent = true;
+    }
+    clean_up(process);
+}
+
+static void tick(void *argument)
+{
+    struct runtime *runtime = argument;
+
+    runtime->on_tick(runtime, sim.now_ms);
+}
+
+static void terminate(void *argument)
+{
+    struct runtime *runtime = argument;
+
+    runtime->on_signal(runtime, "SIGTERM");
+}
+
+static void pass_time(unsigned ms)
+{
+    sim.now_ms += ms;
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (sim_runs(process)) {
+            process_call(process, tick, process->open.runtime);
+            clean_up(process);
+        }
+    }
+}
+
+static void take_step(struct try_step step);
+static void wait_without_repairs(unsigned ms);
+
+/* All other processes pause, while a node with a gap waits for a long time. */
+static void wait_alone(const struct sim_process *process)
+{
+    for (struct sim_process *other = sim.processes; other < sim.processes + sim.count; other++) {
+        if (other != process && sim_runs(other)) {
+            take_step((struct try_step){STEP_PAUSE, other->number});
+        }
+    }
+    scheduler.may_wait_long = false;
+    sim.chaos = false;
+    wait_without_repairs(LONG_WAIT_MS);
+    sim.chaos = true;
+}
+
+static void take_step(struct try_step step)
+{
+    struct sim_process *process = &sim.processes[step.process];
+
+    sim.step_random = (struct random){step.seed};
+    scheduler.steps++;
+    sim.trial->result.endless |= scheduler.steps > STEPS_MAX;
+    scheduler.deleted_queue |= step.kind == STEP_DELETE_QUEUE;
+    process->misses_some |= step.kind == STEP_DELETE_QUEUE;
+    switch (step.kind) {
+    case STEP_START:
+        start_process(process);
+        break;
+    case STEP_KILL:
+        kill_process(process);
+        break;
+    case STEP_WIPE:
+        kill_process(process);
+        wipe_disk(process, sim.trial->run.seed % 3 != 0);
+        break;
+    case STEP_KILL_ALL:
+        for (struct sim_process *each = sim.processes; each < sim.processes + sim.count; each++) {
+            kill_process(each);
+        }
+        break;
+    case STEP_PAUSE:
+    case STEP_RESUME:
+        process->paused = step.kind == STEP_PAUSE;
+        log_lab(process->paused ? "pause" : "resume", process);
+        break;
+    case STEP_TICK:
+        pass_time(sim.is_disguised ? ROUND_MS : RUNTIME_TICK_MS);
+        break;
+    case STEP_WAIT:
+        wait_alone(process);
+        break;
+    case STEP_WRITE:
+        process_call(process, process->open.write, process->disk);
+        clean_up(process);
+        break;
+    case STEP_SUBMIT:
+    case STEP_RETRY:
+        process_call(process, clients_take_step, &step);
+        clean_up(process);
+        break;
+    default:
+        process_call(process, network_take_step, &step);
+        clean_up(process);
+    }
+}
+
+/* Takes steps until all processes are idle. */
+static void settle(bool repairs)
+{
+    for (offer_work(repairs); offers_exist() && !sim.trial->result.endless; offer_work(repairs)) {
+        take_step(*offers_choose_first());
+    }
+}
+
+static void wait_without_repairs(unsigned ms)
+{
+    for (unsigned waited = 0; waited < ms; waited += RUNTIME_TICK_MS) {
+        pass_time(RUNTIME_TICK_MS);
+        settle(false);
+    }
+}
+
+/* ---- the phases of a run ---- */
+
+static const char *role_of(unsigned process, unsigned leaders)
+{
+    if (process >= SIM_NODES) {
+        return "sequencer";
+    }
+    if (!sim_has(HAS_LEADER)) {
+        return "node";
+    }
+    return process < leaders ? "leader" : "follower";
+}
+
+/* The second sequencer always starts later. With crashes, one in four of the other processes does. */
+static bool starts_late(unsigned process, enum try_faults faults)
+{
+    if (process > SIM_NODES) {
+        return true;
+    }
+    return sim_has(HAS_NUMBERS) && faults >= TRY_CRASHES && random_below(&scheduler.random, 4) == 0;
+}
+
+static void begin(struct try_trial *trial)
+{
+    static const char *const names[] = {"node1", "node2", "node3", "sequencer", "sequencer2"};
+    enum try_faults faults = trial->run.faults;
+    bool calm = faults == TRY_DELAYS || faults == TRY_GAP;
+    unsigned leaders = faults == TRY_TWO_LEADERS ? 2 : 1;
+
+    sim = (struct simulation){.part_name = sim.part_name,
+                              .abilities = sim.abilities,
+                              .is_exercise = sim.is_exercise,
+                              .trial = trial,
+                              .count = SIM_NODES,
+                              .now_ms = 1000};
+    sim.is_disguised = sim.is_exercise && random_mix(trial->run.seed, 2) % DISGUISE_ODDS == 0;
+    scheduler = (struct scheduler){.random = {random_mix(trial->run.seed, 1)}};
+    sim.limit = faults == TRY_LIMITS ? 2 + random_mix(trial->run.seed, 3) % 3 : 0;
+    scheduler.has_faults = !calm;
+    scheduler.may_wait_long = faults == TRY_CRASHES && random_below(&scheduler.random, 2) == 0;
+    sim_free_all();
+    network_begin();
+    clients_begin();
+    if (sim_has(HAS_SEQUENCER)) {
+        sim.count += calm ? 1 : 2;
+    }
+    for (unsigned i = 0; i < sim.count; i++) {
+        bool late = starts_late(i, faults);
+        sim.processes[i] = (struct sim_process){
+            .number = i, .name = names[i], .role = role_of(i, leaders), .absent = late, .misses_some = late};
+        if (!late) {
+            start_process(&sim.processes[i]);
+        }
+    }
+    settle(true);
+    if (sim_has(HAS_LEADER)) {
+        wait_without_repairs(3 * RUNTIME_TICK_MS); /* the leader listens before it leads */
+    }
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        process->absent = process->number > SIM_NODES;
+    }
+    enum try_faults first_with_recovery = sim_has(HAS_LEADER) ? TRY_GAP : TRY_CRASHES;
+    sim.no_recovery = faults < first_with_recovery;
+}
+
+/* True if the chaos ends now. One in four runs with two leaders ends it while the follower waits for the
+ * state of a new epoch, so the second leader disappears during that wait. */
+static bool ends_early(const struct try_run *run)
+{
+    const struct sim_process *follower = &sim.processes[SIM_NODES - 1];
+
+    return run->faults == TRY_TWO_LEADERS && run->seed % 4 == 0 && follower->asks &&
+           follower->epoch != MESSAGE_NO_EPOCH;
+}
+
+/* Returns NULL if no step is left. */
+static const struct try_step *choose_step(struct try_trial *trial)
+{
+    if (!offers_exist()) {
+        return NULL;
+    }
+    if (trial->replay != NULL) {
+        return offers_choose_recorded(trial->replay, &scheduler.replayed);
+    }
+    if (trial->path != NULL) {
+        return offers_choose_on_path(trial->path);
+    }
+    return offers_choose_randomly(&scheduler.random);
+}
+
+static void run_chaos(struct try_trial *trial)
+{
+    struct try_run *run = &trial->run;
+    size_t most = 60 + 24 * run->commands;
+    unsigned odds = 2U << random_below(&scheduler.random, 4); /* one step in this many may be a fault */
+
+    sim.chaos = true;
+    while (run->count < most && !trial->result.endless && !ends_early(run)) {
+        bool with_faults = trial->replay != NULL || random_below(&scheduler.random, odds) == 0;
+        offer_work(true);
+        if (offers_exist() || run->faults >= TRY_CRASHES) {
+            if (scheduler.has_faults && with_faults) {
+                offer_faults();
+            }
+            if (trial->path == NULL) {
+                sim_offer(run->faults >= TRY_CRASHES ? 4 : 1, STEP_TICK, sim.processes, 0);
+            }
+        }
+        const struct try_step *step = choose_step(trial);
+        if (step == NULL) {
+            break;
+        }
+        run->steps[run->count++] = *step;
+        take_step(*step);
+    }
+    sim.chaos = false;
+}
+
+static void heal(void)
+{
+    const struct try_result *result = &sim.trial->result;
+    bool may_repair = !sim.no_recovery || sim_has(HAS_DATAGRAMS); /* a rule may repeat a lost datagram */
+    unsigned quiet_ms = may_repair ? QUIET_MS : 2 * ROUND_MS;
+    unsigned stuck_ms = sim.no_recovery ? QUIET_MS : STUCK_MS;
+    uint64_t logged_ms = sim.now_ms;
+
+    settle(true);
+    sim.changed_ms = sim.now_ms;
+    while (!result->endless) {
+        bool is_active = sim.now_ms < logged_ms + quiet_ms && sim.now_ms < sim.changed_ms + stuck_ms;
+        bool may_send = sim.unsent != 0 && sim.now_ms < sim.changed_ms + UNSENT_MS;
+        if (!is_active && !may_send) {
+            break;
+        }
+        size_t length = result->log_length;
+        pass_time(ROUND_MS);
+        settle(true);
+        if (result->log_length > length) {
+            logged_ms = sim.now_ms;
+        }
+    }
+}
+
+/* The functions check_… end a run. Each returns a problem that the judge cannot see, or NULL. */
+
+/* A node that crashed or lost its queue may get a command only as part of a state. A waiting client then
+ * times out and retries. */
+static const char *check_clients(void)
+{
+    heal();
+    if (!sim_has(HAS_NUMBERS) || sim.calls.answered == sim.calls.submitted) {
+        return NULL;
+    }
+    if (scheduler.deleted_queue || sim.calls.answered + sim.calls.repeating == sim.calls.submitted) {
+        wait_without_repairs(LONG_WAIT_MS);
+    }
+    return sim.calls.answered < sim.calls.submitted ? N_("a client never gets an answer") : NULL;
+}
+
+/* node2 has lost the first command. It must deliver all later ones. */
+static const char *check_gap(void)
+{
+    sim.trial->result.excused =
+        ~(TRY_BIT(GUARANTEE_NO_DUPLICATES) | TRY_BIT(GUARANTEE_NO_CREATION) | TRY_BIT(GUARANTEE_TOTAL));
+    wait_without_repairs(LONG_WAIT_MS);
+    if (sim.processes[1].deliveries + 1 < sim.calls.submitted) {
+        return N_("a node stays blocked behind a permanently lost command: its rule must ask for "
+                  "recovery, and then give up");
+    }
+    return NULL;
+}
+
+/* Two leaders may lose each other's updates. But one must remain, and all nodes must follow it. */
+static const char *check_leaders(void)
+{
+    sim.trial->result.excused = ~0U;
+    if (sim.trial->run.seed % 2 == 0) { /* the second leader leaves for good, and the first is restarted */
+        kill_process(&sim.processes[0]);
+        kill_process(&sim.processes[1]);
+        sim.processes[0].absent = sim.processes[1].absent = true;
+        /* Let the follower connect before the leader starts. Otherwise the leader may need a second start. */
+        settle(true);
+        sim.processes[0].absent = false;
+    }
+    heal();
+    unsigned ok = sim.calls.ok;
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (process->up) {
+            take_step((struct try_step){STEP_SUBMIT, process->number});
+        }
+    }
+    heal();
+    if (sim.calls.ok != ok + 1) {
+        return N_("two leaders were started, and in the end none or both accept writes");
+    }
+    if (!clients_see_equal_stores()) {
+        return N_("two leaders were started, and in the end the stores differ");
+    }
+    return NULL;
+}
+
+/* Lets time pass until no process has delivered, started or exited for `ms`. */
+static void wait_with_repairs(unsigned ms)
+{
+    sim.changed_ms = sim.now_ms;
+    while (sim.now_ms < sim.changed_ms + ms && !sim.trial->result.endless) {
+        settle(true);
+        pass_time(RUNTIME_TICK_MS);
+    }
+    settle(true);
+}
+
+/* Lets time pass until no node asks for commands any more. A node needs a long wait for each gap that it
+ * skips. */
+static void wait_for_recovery(void)
+{
+    wait_with_repairs(RECOVERY_MS);
+    for (unsigned gaps = 0; gaps < sim.calls.submitted && sim.asked_ms + QUIET_MS > sim.now_ms; gaps++) {
+        wait_with_repairs(LONG_WAIT_MS);
+    }
+}
+
+static bool has_reached_all(unsigned command)
+{
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        if (sim_runs(node) && !clients_see_commands(node, command, false)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* True if node1 acknowledges a new command, and all running nodes apply it. */
+static bool makes_progress(void)
+{
+    unsigned index = sim.calls.submitted;
+    unsigned ok = sim.calls.ok;
+
+    if (!sim.processes[0].up) {
+        return false;
+    }
+    take_step((struct try_step){STEP_SUBMIT, 0});
+    heal();
+    if (sim.calls.ok == ok || !has_reached_all(index)) {
+        wait_for_recovery();
+    }
+    return sim.calls.ok > ok && has_reached_all(index);
+}
+
+/* In a quarter of the runs node3 stays dead. In another quarter it keeps its connections, but
+ * never answers. */
+static void begin_lasting_fault(void)
+{
+    struct sim_process *last = &sim.processes[SIM_NODES - 1];
+    uint64_t lot = random_mix(sim.trial->run.seed, 4) % 4;
+
+    if (lot == 0) {
+        kill_process(last);
+    } else if (lot == 1 && sim_runs(last)) {
+        take_step((struct try_step){STEP_PAUSE, last->number});
+    }
+    if (lot <= 1) {
+        scheduler.left_out = last;
+    }
+}
+
+/* True if the sequencer alone restores every acknowledged command. */
+static bool survives_restart_of_nodes(void)
+{
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        if (sim_runs(node)) {
+            kill_process(node);
+        }
+    }
+    heal();
+    return has_reached_all(0);
+}
+
+/* Kills the sequencers and empties the broker. A new command must be delivered, and the last one must stay.
+ */
+static const char *check_empty_broker(unsigned last_command)
+{
+    settle(true);
+    for (unsigned i = SIM_NODES; i < sim.count; i++) {
+        kill_process(&sim.processes[i]);
+    }
+    sim_log("broker", "wipe", "\"target\":\"broker\"");
+    network_wipe();
+    bool is_kept = makes_progress() && has_reached_all(last_command);
+    return is_kept ? NULL : N_("a command is lost after the broker has lost its data");
+}
+
+/* The user starts afresh, but forgets node2, which is paused. It must not bring back its old store. */
+static const char *check_forgotten_node(void)
+{
+    struct sim_process *forgotten = &sim.processes[1];
+    unsigned new_command = sim.calls.submitted;
+
+    take_step((struct try_step){STEP_PAUSE, forgotten->number});
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        if (process != forgotten) {
+            kill_process(process);
+        }
+    }
+    sim_log("broker", "wipe", "\"target\":\"broker\"");
+    network_wipe();
+    scheduler.left_out = forgotten;
+    settle(true);
+    take_step((struct try_step){STEP_SUBMIT, 0});
+    heal();
+    scheduler.left_out = NULL;
+    heal();
+    return has_reached_all(new_command) ? NULL : N_("a node of an earlier run erases or ignores a new write");
+}
+
+/* A node that answers PRINT has every acknowledged command, even after a loss. */
+static const char *check_reads(void)
+{
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        if (sim_runs(node) && clients_get_store(node) && !clients_see_commands(node, 0, false)) {
+            return N_("a node answers PRINT with a store that lacks an acknowledged command");
+        }
+    }
+    return NULL;
+}
+
+/* A different write with a known id is refused, or takes effect. In half of the runs, its node has just
+ * restarted. */
+static const char *check_reused_id(void)
+{
+    struct sim_process *node = &sim.processes[0];
+
+    if (sim.trial->run.seed % 2 == 0) {
+        kill_process(node);
+        start_process(node);
+    }
+    if (!node->up) {
+        return NULL; /* start_process has reported that */
+    }
+    const struct grpc_call *call = clients_reuse_id(node);
+    heal();
+    if (node->up && !clients_keep_promise(node, call)) {
+        wait_for_recovery();
+    }
+    bool is_kept = !node->up || clients_keep_promise(node, call);
+    return is_kept ? NULL : N_("a write that reuses an id gets ok, and has no effect");
+}
+
+/* The leader is replaced by one with another group's log. The followers must keep the last command. */
+static const char *check_foreign_log(unsigned last_command)
+{
+    struct sim_process *leader = &sim.processes[0];
+
+    kill_process(leader);
+    leader->gets_foreign_disk = leader->absent = true;
+    start_process(leader);
+    heal();
+    return has_reached_all(last_command) ? NULL
+                                         : N_("a leader with another group's log erases this group's data");
+}
+
+/* While the followers are paused, the leader loses its updates and starts twice. It must fetch their store.
+ */
+static const char *check_empty_leader(unsigned last_command)
+{
+    struct sim_process *leader = &sim.processes[0];
+
+    for (unsigned i = 1; i < SIM_NODES; i++) {
+        if (sim_runs(&sim.processes[i])) {
+            take_step((struct try_step){STEP_PAUSE, i});
+        }
+    }
+    take_step((struct try_step){STEP_WIPE, leader->number});
+    for (unsigned starts = 0; starts < 2; starts++) {
+        kill_process(leader);
+        start_process(leader);
+        wait_without_repairs(2 * ROUND_MS);
+    }
+    heal();
+    return has_reached_all(last_command) ? NULL : N_("a leader with an empty log erases this group's data");
+}
+
+/* Ends a run with the slips of a user. */
+static const char *check_slips(void)
+{
+    unsigned last_command = sim.calls.submitted - 1;
+    const char *problem =
+        sim_has(HAS_SEQUENCER) ? check_empty_broker(last_command) : check_empty_leader(last_command);
+
+    if (problem != NULL) {
+        return problem;
+    }
+    return sim_has(HAS_SEQUENCER) ? check_forgotten_node() : check_foreign_log(last_command);
+}
+
+/* Commands may be lost for good. But the nodes must continue and agree, and log a loss that they can see. */
+static const char *check_limits(void)
+{
+    sim.trial->result.excused = ~0U;
+    begin_lasting_fault();
+    wait_for_recovery();
+    if (!makes_progress()) {
+        return N_("the faults have stopped, but a new command does not reach all running nodes");
+    }
+    if (!clients_see_equal_stores()) {
+        return N_("the faults have stopped, but the stores still differ");
+    }
+    bool may_lose = sim_has(HAS_SEQUENCER) || scheduler.wiped_disk;
+    if (sim.has_logged_loss && !may_lose) {
+        return N_("a node logs that updates are lost, although the leader has kept its disk");
+    }
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        bool can_tell = sim_runs(node) && !(scheduler.wiped_disk && node->misses_some);
+        if (can_tell && !sim.has_logged_loss && !clients_see_commands(node, 0, scheduler.wiped_disk)) {
+            return N_("a node lacks an acknowledged command, and no process logs the loss");
+        }
+    }
+    if (sim_has(HAS_SEQUENCER) && !sim.has_logged_loss && !survives_restart_of_nodes()) {
+        return N_("the restarted nodes lack commands, although the sequencer has kept running");
+    }
+    const char *problem = sim_has(HAS_SEQUENCER) ? check_reads() : NULL;
+    if (problem == NULL) {
+        problem = check_reused_id();
+    }
+    return problem != NULL ? problem : check_slips();
+}
+
+void sim_run(struct try_trial *trial)
+{
+    const char *problem = NULL;
+    unsigned deliveries = 0;
+
+    begin(trial);
+    run_chaos(trial);
+    if (trial->run.faults == TRY_GAP && sim.no_recovery) {
+        problem = check_gap();
+    } else if (trial->run.faults == TRY_TWO_LEADERS) {
+        problem = check_leaders();
+    } else if (trial->run.faults == TRY_LIMITS) {
+        problem = check_limits();
+    } else {
+        problem = check_clients();
+    }
+    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
+        deliveries += process->deliveries;
+        /* After the second signal, a node does not wait for its clients. */
+        for (int signals = 0; signals < 2 && process->up && !trial->result.endless; signals++) {
+            process_call(process, terminate, process->open.runtime);
+        }
+    }
+    settle(false);
+    if (trial->result.problem == NULL && deliveries > 0) {
+        trial->result.problem = problem;
+    }
+}

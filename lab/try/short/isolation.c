@@ -1,0 +1,104 @@
+#include "lab/try/short/isolation.h"
+
+#include "common/base/text.h"
+#include "common/system/file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/landlock.h>
+#include <linux/seccomp.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* ---- files: Landlock, which also denies ptrace and /proc/PID/mem ---- */
+
+#define READING LANDLOCK_ACCESS_FS_READ_FILE
+
+/* All rights of Landlock's first version, except those to execute a file and to list a folder. */
+#define FILE_ACCESS                                                                                          \
+    (((LANDLOCK_ACCESS_FS_MAKE_SYM << 1) - 1) & ~(LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_READ_DIR))
+
+/* Allows the access to a file, or to all files below a folder. It does not follow a symbolic link. */
+static void allow(int rules, const char *path, uint64_t access)
+{
+    struct landlock_path_beneath_attr rule = {access, open(path, O_PATH | O_NOFOLLOW)};
+
+    if (rule.parent_fd >= 0) {
+        syscall(SYS_landlock_add_rule, rules, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
+        close(rule.parent_fd);
+    }
+}
+
+/* Landlock has no rule that denies. So this allows all that lies beside the path, and beside its parents. */
+static void allow_reading_except(int rules, const char *hidden)
+{
+    char path[PATH_MAX];
+
+    if (realpath(hidden, path) == NULL) {
+        return;
+    }
+    for (char *slash = strrchr(path, '/'); slash != NULL; slash = strrchr(path, '/')) {
+        *slash = '\0';
+        DIR *parent = opendir(PATH_OF("%s/", path));
+
+        if (parent == NULL) {
+            continue;
+        }
+        for (struct dirent *entry = readdir(parent); entry != NULL; entry = readdir(parent)) {
+            if (strcmp(entry->d_name, slash + 1) != 0 && !text_is_one_of(text_of(entry->d_name), ". ..")) {
+                allow(rules, PATH_OF("%s/%s", path, entry->d_name), READING);
+            }
+        }
+        closedir(parent);
+    }
+}
+
+static void restrict_files(const char *folders)
+{
+    /* Without this right of the second version, a process cannot move a file between its own subfolders. */
+    bool can_refer = syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION) >= 2;
+    struct landlock_ruleset_attr handled = {FILE_ACCESS | (can_refer ? LANDLOCK_ACCESS_FS_REFER : 0)};
+    int rules = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
+
+    if (rules < 0) {
+        return;
+    }
+    allow_reading_except(rules, folders);
+    allow(rules, "/dev/null", READING | LANDLOCK_ACCESS_FS_WRITE_FILE);
+    allow(rules, ".", handled.handled_access_fs);
+    syscall(SYS_landlock_restrict_self, rules, 0);
+    close(rules);
+}
+
+/* ---- memory and queues that are not files: seccomp ---- */
+
+#define DENY(call)                                                                                           \
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##call, 0, 1),                                                   \
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM)
+
+static void restrict_calls(void)
+{
+    struct sock_filter filter[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+                                   DENY(shmget),
+                                   DENY(msgget),
+                                   DENY(semget),
+                                   DENY(mq_open),
+                                   DENY(socket),
+                                   DENY(bind),
+                                   DENY(add_key),
+                                   BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+
+    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){COUNT_OF(filter), filter});
+}
+
+void isolation_enter(const char *folders)
+{
+    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); /* both mechanisms demand it */
+    restrict_files(folders);
+    restrict_calls();
+}

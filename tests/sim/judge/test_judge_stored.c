@@ -1,0 +1,226 @@
+/* Convergence by the values that the replicas have stored, and leaders that report themselves. */
+#include "tests/sim/judge/made_expect.h"
+#include "tests/unit/unit.h"
+
+#include "common/base/random.h"
+#include "lab/base/subprocess.h"
+
+#include <stdio.h>
+
+/* A line of node `node`, from 0, about write `number` of the key n. `rest` has further fields. */
+static void log_write(struct made_logs *made, unsigned node, const char *event, const char *type, int number,
+                      const char *rest)
+{
+    made_line(made, made_nodes[node], event,
+              ",\"message_uuid\":\"write-%d\",\"sender_id\":\"node1\",\"command_type\":\"%s\",\"key\":\"n\","
+              "\"value\":\"%d\"%s",
+              number, type, number, rest);
+}
+
+/* `stored` is JSON, or NULL for a line without that field. */
+static void deliver(struct made_logs *made, unsigned node, const char *type, int number, const char *stored)
+{
+    log_write(made, node, "deliver", type, number,
+              STRING_OF(",\"ordem_local\":%u%s%s", ++made->ordem_local[node],
+                        stored != NULL ? ",\"stored\":" : "", stored != NULL ? stored : ""));
+}
+
+static void send_writes(struct made_logs *made, const char *type, int count)
+{
+    made_start_all(made, "parte1");
+    for (int number = 1; number <= count; number++) {
+        log_write(made, 0, "send", type, number, "");
+    }
+}
+
+/* Each digit of an order is the number of an INCR, or of an APPEND of that digit. */
+static void play(struct made_logs *made, const char *type, const char *const orders[MADE_NODES])
+{
+    send_writes(made, type, 3);
+    for (unsigned node = 0; node < MADE_NODES; node++) {
+        for (int i = 0; orders[node][i] != '\0'; i++) {
+            bool counts = strcmp(type, "INCR") == 0;
+            deliver(made, node, type, orders[node][i] - '0',
+                    counts ? STRING_OF("\"%d\"", i + 1) : STRING_OF("\"%.*s\"", i + 1, orders[node]));
+        }
+    }
+}
+
+static void expect_difference(const char *type, const char *const orders[MADE_NODES], const char *words)
+{
+    struct made_logs made;
+
+    play(&made, type, orders);
+    made_stop_all(&made);
+    made_expect_violated(&made, GUARANTEE_CONVERGENCE, words);
+    made_end(&made);
+}
+
+static void a_difference_gets_the_cause_that_matters_to_the_command(void **state)
+{
+    (void)state;
+    expect_difference("INCR", LIST_OF("123", "32", "123"),
+                      "as \"3\" at node1 and as \"2\" at node2; node2 never");
+    expect_difference("INCR", LIST_OF("123", "23", "123"), "node2 never delivered INCR n=\"1\"");
+    expect_difference("INCR", LIST_OF("123", "2113", "123"), "node2 delivered INCR n=\"1\" a second time");
+    expect_difference("APPEND", LIST_OF("123", "213", "123"),
+                      "APPEND n=\"1\" and APPEND n=\"2\" in opposite orders");
+}
+
+static void counters_converge_exactly_if_their_counts_are_equal(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        struct random random = {seed};
+        char orders[MADE_NODES][8] = {0};
+        struct made_logs made;
+
+        for (unsigned node = 0; node < MADE_NODES; node++) {
+            for (uint64_t i = 0, count = 3 + random_below(&random, 2); i < count; i++) {
+                orders[node][i] = (char)('1' + random_below(&random, 3));
+            }
+        }
+        play(&made, "INCR", LIST_OF(orders[0], orders[1], orders[2]));
+        made_stop_all(&made);
+        bool are_equal = strlen(orders[0]) == strlen(orders[1]) && strlen(orders[0]) == strlen(orders[2]);
+        made_expect(&made, GUARANTEE_CONVERGENCE, are_equal ? OUTCOME_HOLDS : OUTCOME_VIOLATED);
+        made_end(&made);
+    }
+}
+
+static void a_running_replica_that_lacks_an_older_incr_is_only_behind(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    play(&made, "INCR", LIST_OF("123", "23", "123"));
+    made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_UNKNOWN);
+    assert_true(judgement_is_behind(&made.judgement, 1));
+    made_end(&made);
+}
+
+static void a_set_that_stores_another_value_is_a_difference(void **state)
+{
+    (void)state;
+    for (const char *const *stored = LIST_OF("null", "\"0\""); *stored != NULL; stored++) {
+        struct made_logs made;
+
+        send_writes(&made, "SET", 1);
+        for (unsigned node = 0; node < MADE_NODES; node++) {
+            deliver(&made, node, "SET", 1, node == 1 ? *stored : NULL);
+        }
+        made_stop_all(&made);
+        made_expect_violated(&made, GUARANTEE_CONVERGENCE, "in the same order, but stored different values");
+        made_end(&made);
+    }
+}
+
+static void one_delivery_without_stored_leaves_convergence_unknown(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    play(&made, "INCR", LIST_OF("123", "12", "123"));
+    deliver(&made, 1, "INCR", 3, NULL);
+    made_stop_all(&made);
+    made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_UNKNOWN);
+    assert_non_null(
+        strstr(buffer_string(&made.judgement.verdicts[GUARANTEE_CONVERGENCE].finding), "field stored"));
+    made_end(&made);
+}
+
+static void a_copy_has_the_value_that_its_source_stored(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    send_writes(&made, "INCR", 1);
+    log_write(&made, 0, "deliver", "INCR", 1, ",\"seq\":1,\"ordem_local\":1,\"stored\":\"1\"");
+    log_write(&made, 1, "deliver", "INCR", 1, ",\"seq\":1,\"ordem_local\":1,\"stored\":\"7\"");
+    made.ordem_local[0] = made.ordem_local[1] = 1;
+    made_install(&made, "node3", 1, "node2");
+    made_stop_all(&made);
+    uint32_t copied = made_judge(&made)->differences[0].last_set[2];
+    assert_text_equal(history_text(&made.history, history_value_at(&made.history, copied)), text_of("\"7\""));
+    made_end(&made);
+}
+
+static void reads_after_an_incr_get_advice_that_fits(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    play(&made, "INCR", LIST_OF("123", "123", "123"));
+    made_call(&made, "client1", &(struct made_command){9, "node1", "n"}, "ok", "\"3\"");
+    made_expect(&made, GUARANTEE_LINEARIZABLE, OUTCOME_UNKNOWN);
+    assert_non_null(
+        strstr(buffer_string(&made.judgement.verdicts[GUARANTEE_LINEARIZABLE].finding), "after INCR"));
+    made_end(&made);
+}
+
+/* ---- leaders ---- */
+
+static void report(struct made_logs *made, const char *node, bool leads)
+{
+    made_wait_ms(made, 1000);
+    made_line(made, node, leads ? "elect" : "step_down", ",\"state\":\"%s\"", leads ? "leads" : "follows");
+}
+
+/* node1 leads, and writes. Then node2 takes over. */
+static void take_over(struct made_logs *made, bool kills)
+{
+    static const struct made_command set = {1, "node1", "x", "a", 1};
+
+    made_start_all(made, "parte4");
+    report(made, "node1", true);
+    made_send(made, "node1", &set);
+    made_deliver_at_all(made, &set);
+    if (kills) {
+        made_lab(made, "kill", "node1");
+    }
+    report(made, "node2", true);
+}
+
+/* The same logs, from a group whose kills no log shows. */
+static enum outcome outcome_without_lab(struct made_logs *made)
+{
+    made_judge(made);
+    judgement_free(&made->judgement);
+    made->history.trusted = false;
+    judge(&made->history, &made->judgement);
+    return made->judgement.verdicts[GUARANTEE_SAME_LEADER].outcome;
+}
+
+static void two_leaders_are_a_violation_unless_one_is_gone_or_steps_down(void **state)
+{
+    (void)state;
+    struct made_logs made;
+
+    take_over(&made, false);
+    assert_int_equal(outcome_without_lab(&made), OUTCOME_UNKNOWN); /* node1 may be dead */
+    made_stop_all(&made);
+    assert_int_equal(outcome_without_lab(&made), OUTCOME_VIOLATED);
+    made_expect_violated(&made, GUARANTEE_SAME_LEADER, "node2 took over, but node1 is up");
+    made_end(&made);
+
+    take_over(&made, false);
+    report(&made, "node1", false);
+    made_stop_all(&made);
+    made_expect(&made, GUARANTEE_SAME_LEADER, OUTCOME_HOLDS);
+    made_end(&made);
+
+    take_over(&made, true);
+    made_expect(&made, GUARANTEE_SAME_LEADER, OUTCOME_HOLDS);
+    made_lab(&made, "kill", "node2");
+    made_expect(&made, GUARANTEE_SAME_LEADER, OUTCOME_UNKNOWN);
+    made_end(&made);
+}
+
+UNIT_MAIN(cmocka_unit_test(a_difference_gets_the_cause_that_matters_to_the_command),
+          cmocka_unit_test(counters_converge_exactly_if_their_counts_are_equal),
+          cmocka_unit_test(a_running_replica_that_lacks_an_older_incr_is_only_behind),
+          cmocka_unit_test(a_set_that_stores_another_value_is_a_difference),
+          cmocka_unit_test(one_delivery_without_stored_leaves_convergence_unknown),
+          cmocka_unit_test(a_copy_has_the_value_that_its_source_stored),
+          cmocka_unit_test(reads_after_an_incr_get_advice_that_fits),
+          cmocka_unit_test(two_leaders_are_a_violation_unless_one_is_gone_or_steps_down))
