@@ -28,7 +28,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180 # for the step `long` on two slow cores
     container:
-      # The sources are formatted with Debian 12's clang-format and black.
+      # Only the compilers of Debian 12 give the bytes of docs/lesson.html.
       image: debian:12
       # The tests create network namespaces, mounts and sandboxes. --init reaps the processes that they orphan.
       options: --privileged --init

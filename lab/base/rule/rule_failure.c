@@ -21,7 +21,7 @@ void rule_failure_record(struct text place, const char *problem)
     json_add_string(&event, "{\"at\":", place);
     json_add_string(&event, ",\"problem\":", text_of(problem));
     buffer_add_string(&event, "}\n");
-    file_write(file, buffer_text(&event));
+    (void)file_write(file, buffer_text(&event));
     close(file);
     buffer_free(&event);
 }

@@ -21,7 +21,7 @@ void rule_watch_begin(void)
     const char *path = getenv(RULE_WATCH_VARIABLE);
 
     if (path != NULL) {
-        file_replace(path, text_of(""), 0666);
+        (void)file_replace(path, text_of(""), 0666);
     }
 }
 

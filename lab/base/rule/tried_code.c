@@ -31,7 +31,7 @@ void tried_code_add(struct text code)
 
     if (!tried_code_has(code) && find_entry(code, path) &&
         directory_make(FOLDER_OF(path), "HOME", NULL) == 0) {
-        file_replace(path, code, 0600);
+        (void)file_replace(path, code, 0600); /* without this record, `lab live` only asks */
     }
 }
 

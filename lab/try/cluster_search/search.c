@@ -294,9 +294,15 @@ static void add_share(const struct search_share *part)
 
 /* ---- saving the smallest runs ---- */
 
+static int warnings = STDERR_FILENO; /* the original standard error, also in a child */
+
 static void save(const char *name, const char *extension, struct buffer *text)
 {
-    file_replace(cluster_saved_path(search, name, extension), buffer_text(text), 0666);
+    int number = file_replace(cluster_saved_path(search, name, extension), buffer_text(text), 0666);
+
+    if (number != 0) {
+        dprintf(warnings, "lab: %s: %s\n", cluster_saved_path(search, name, extension), strerror(number));
+    }
     buffer_free(text);
 }
 
@@ -433,6 +439,7 @@ static pid_t start_child(void (*job)(unsigned), unsigned number, const char *out
         int file = open(output, O_WRONLY | O_CREAT | O_TRUNC, 0666);
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         share = &search->shares[number];
+        warnings = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
         if (file >= 0 && dup2(file, STDOUT_FILENO) >= 0 && dup2(file, STDERR_FILENO) >= 0) {
             job(number);
             share->finished = share->obstacle[0] == '\0';
