@@ -12,10 +12,10 @@ static void append(struct actions *actions, enum action_type type, struct messag
 
 void actions_add(struct actions *actions, enum action_type type, struct message *message)
 {
-    if (message == NULL) {
-        append(actions, type, NULL);
-    } else if (type == ACTION_SEND && message->route.receiver_id.bytes != NULL) {
-        append(actions, type, message_address(message, (struct text){0})); /* it came by unicast */
+    if (message == nullptr) {
+        append(actions, type, nullptr);
+    } else if (type == ACTION_SEND && message->route.receiver_id.bytes != nullptr) {
+        append(actions, type, message_address(message, (struct text){})); /* it came by unicast */
     } else {
         append(actions, type, message_ref(message));
     }
@@ -24,7 +24,7 @@ void actions_add(struct actions *actions, enum action_type type, struct message 
 void actions_send_to(struct actions *actions, struct message *message, struct text node)
 {
     /* An absent name, such as the one after the last member, must not turn into a broadcast. */
-    append(actions, ACTION_SEND, message_address(message, node.bytes != NULL ? node : text_of("")));
+    append(actions, ACTION_SEND, message_address(message, node.bytes != nullptr ? node : text_of("")));
 }
 
 void actions_clear(struct actions *actions)
@@ -39,5 +39,5 @@ void actions_free(struct actions *actions)
 {
     actions_clear(actions);
     free(actions->items);
-    *actions = (struct actions){0};
+    *actions = (struct actions){};
 }

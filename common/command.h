@@ -25,7 +25,7 @@ struct command {
 int command_parse(struct text line, struct command *command, struct error *error);
 
 /* Returns one line of advice, in the user's language, if a valid command probably stores another text than
- * its user means, as SET x = 1 does. Otherwise returns NULL. */
+ * its user means, as SET x = 1 does. Otherwise returns nullptr. */
 const char *command_advice(const struct command *command);
 
 /* A digest of what a command writes. It tells a retry from another write with the same id, and is never 0.

@@ -19,15 +19,15 @@ static int refuse(struct error *error, const char *name, const char *value, cons
 const char *config_text(const char *name, const char *fallback)
 {
     const char *text = getenv(name);
-    return text != NULL && text[0] != '\0' ? text : fallback;
+    return text != nullptr && text[0] != '\0' ? text : fallback;
 }
 
 int config_int(const char *name, int64_t low, int64_t high, int64_t fallback, int64_t *value,
                struct error *error)
 {
-    const char *text = config_text(name, NULL);
+    const char *text = config_text(name, nullptr);
 
-    if (text == NULL) {
+    if (text == nullptr) {
         *value = fallback;
     } else if (!text_to_int(text_of(text), low, high, value)) {
         return error_set(error, ERROR_CONFIG,
@@ -52,14 +52,14 @@ int config_choice(const char *name, const char *const *choices, int fallback, in
 {
     const char *text = config_text(name, choices[fallback]);
 
-    for (int i = 0; choices[i] != NULL; i++) {
+    for (int i = 0; choices[i] != nullptr; i++) {
         if (strcasecmp(text, choices[i]) == 0) {
             *value = i;
             return 0;
         }
     }
-    struct buffer allowed = {0};
-    for (int i = 0; choices[i] != NULL; i++) {
+    struct buffer allowed = {};
+    for (int i = 0; choices[i] != nullptr; i++) {
         buffer_add_format(&allowed, "%s%s", i > 0 ? ", " : "", choices[i]);
     }
     int code = error_set(error, ERROR_CONFIG, "%s is \"%.60s\": it must be one of %s", name, text,
@@ -75,9 +75,9 @@ bool config_is_node_id(struct text text)
 
 int config_node_id(const char *name, char out[CONFIG_NODE_ID_MAX + 1], struct error *error)
 {
-    const char *text = config_text(name, NULL);
+    const char *text = config_text(name, nullptr);
 
-    if (text == NULL) {
+    if (text == nullptr) {
         snprintf(out, CONFIG_NODE_ID_MAX + 1, "node-%.4s", uuid_new().text);
     } else if (config_is_node_id(text_of(text))) {
         snprintf(out, CONFIG_NODE_ID_MAX + 1, "%s", text);

@@ -9,7 +9,7 @@ void (*invariant_handler)(const char *file, int line, const char *condition);
 
 void invariant_fail(const char *file, int line, const char *condition)
 {
-    if (invariant_handler != NULL) {
+    if (invariant_handler != nullptr) {
         invariant_handler(file, line, condition);
         return;
     }

@@ -21,7 +21,7 @@ void memory_exhausted(void)
 
 static void *or_exit(void *memory)
 {
-    if (memory == NULL) {
+    if (memory == nullptr) {
         memory_exhausted();
     }
     return memory;
@@ -79,7 +79,7 @@ void memory_sort(void *items, size_t count, size_t size)
 char *memory_copy_text(const char *bytes, size_t length)
 {
     char *copy = memory_new(length + 1);
-    if (length > 0) { /* `bytes` may be NULL */
+    if (length > 0) { /* `bytes` may be nullptr */
         memcpy(copy, bytes, length);
     }
     copy[length] = '\0';

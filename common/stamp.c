@@ -5,7 +5,7 @@
 struct message *stamp_put(const struct message *message, const int64_t *numbers, size_t count)
 {
     struct message fields = *message;
-    struct buffer stamp = {0};
+    struct buffer stamp = {};
 
     buffer_add_char(&stamp, '[');
     for (size_t i = 0; i < count; i++) {

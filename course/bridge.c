@@ -36,8 +36,8 @@ static bool may_be_file(const char *word)
 
 static bool is_rule_file(const char *path)
 {
-    char *source = language_of(path) == LANGUAGE_C ? utf8_from_file(path) : NULL;
-    bool is_rule = source != NULL && strstr(source, "\"order.h\"") != NULL;
+    char *source = language_of(path) == LANGUAGE_C ? utf8_from_file(path) : nullptr;
+    bool is_rule = source != nullptr && strstr(source, "\"order.h\"") != nullptr;
 
     free(source);
     return is_rule;
@@ -49,7 +49,7 @@ static bool is_rule_file(const char *path)
  * have a file that is no rule, or an option that only exercises have. */
 static bool is_for_node(int argc, char **argv)
 {
-    const char *words[2] = {NULL, NULL}; /* the name and the first file */
+    const char *words[2] = {nullptr, nullptr}; /* the name and the first file */
     bool has_node_option = false;
     size_t count = 0;
     struct task task;
@@ -60,7 +60,7 @@ static bool is_for_node(int argc, char **argv)
             return false;
         }
         if (is_option(argv[i], "--again")) { /* for a rule, a guarantee follows */
-            if (strchr(argv[i], '=') == NULL && i + 1 < argc && !may_be_file(argv[i + 1])) {
+            if (strchr(argv[i], '=') == nullptr && i + 1 < argc && !may_be_file(argv[i + 1])) {
                 i++;
             }
         } else if (text_is_one_of(text_of(argv[i]), NODE_OPTIONS)) {
@@ -72,7 +72,7 @@ static bool is_for_node(int argc, char **argv)
     if (count == 0 || (count == 2 && is_rule_file(words[1]))) {
         return false;
     }
-    bool is_task = task_find(&task, words[0], NULL) == 0 && task.folder != NULL;
+    bool is_task = task_find(&task, words[0], nullptr) == 0 && task.folder != nullptr;
     if (exercise_exists(words[0])) {
         return !is_task || count == 2 || has_node_option;
     }
@@ -106,9 +106,8 @@ void course_print_help(const char *command)
     }
 }
 
-bool course_names_exercise(char *const *words, int count)
+bool course_names_exercise(char *const *words, int)
 {
-    (void)count;
     return exercise_exists(words[0]);
 }
 
@@ -117,10 +116,8 @@ bool course_is_available(void)
     return true;
 }
 
-int course_provide(char **argv, struct error *error)
+int course_provide(char **, struct error *)
 {
-    (void)argv;
-    (void)error;
     return 0;
 }
 

@@ -76,7 +76,7 @@ static int run_line(struct rabbitmq *broker, char *line, struct error *error)
     char *rest;
     char *verb = strtok_r(line, SPACES, &rest);
 
-    if (verb == NULL) {
+    if (verb == nullptr) {
         return 0;
     }
     if (strcmp(verb, "folder") == 0) {
@@ -163,7 +163,7 @@ static unsigned claim_default_port(void)
 /* The machine's own rabbitmqctl knows neither this broker's port nor its cookie. */
 static void suggest_rabbitmqctl(const struct rabbitmq *broker)
 {
-    struct buffer program = {0};
+    struct buffer program = {};
 
     argument_quote(PATH_OF("%s/rabbitmqctl", broker->scratch), &program);
     fprintf(stderr, _("This broker has its own rabbitmqctl. In another terminal:\n  %s list_queues\n"),
@@ -171,18 +171,18 @@ static void suggest_rabbitmqctl(const struct rabbitmq *broker)
     buffer_free(&program);
 }
 
-/* `address` is the value of --host, or NULL. */
+/* `address` is the value of --host, or nullptr. */
 static void announce(const struct run_host *host, const char *address)
 {
     bool is_loopback = ntohl(host->broker.address.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
 
     printf("AMQP_URL=%s\n", host->url);
-    if (address != NULL && is_loopback) {
+    if (address != nullptr && is_loopback) {
         fprintf(stderr, _("lab: %s is a loopback address, which other machines cannot reach\n"), address);
     }
     if (isatty(STDERR_FILENO)) {
         bool is_default =
-            address == NULL && host->broker.count == 1 && host->broker.nodes[0].port == DEFAULT_PORT;
+            address == nullptr && host->broker.count == 1 && host->broker.nodes[0].port == DEFAULT_PORT;
         fputs(is_default ? _("Nodes on this machine use this URL by default. Parte 4's docker compose up\n"
                              "needs the same port: stop this broker first, or set BROKER_PORT=5673 there.\n")
                          : _("This URL is not the nodes' default: export it in each terminal.\n"),
@@ -202,7 +202,7 @@ static void serve(struct broker_session *session, const char *address)
     while (run_host_await_broker(host)) {
         read_commands(session);
     }
-    if (host->url == NULL || host->interrupts > 0) {
+    if (host->url == nullptr || host->interrupts > 0) {
         return;
     }
     announce(host, address);
@@ -218,7 +218,7 @@ int broker_command(const struct lab_options *options, struct error *error)
                                     .directory = options->run.directory,
                                     .host = options->host,
                                     .port = options->port};
-    struct broker_session session = {0};
+    struct broker_session session = {};
     struct run_host *host = &session.host;
 
     if (options->stop) {

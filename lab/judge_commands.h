@@ -6,7 +6,7 @@
 #include "lab/run/options/options.h"
 
 /* Reads the report's sources, prints their judgement and returns the exit status. `page` is the path of the
- * HTML report to write, or NULL. */
+ * HTML report to write, or nullptr. */
 int judge_sources(const struct lab_options *options, struct report *report, const char *page);
 
 #endif

@@ -44,7 +44,7 @@ static int play_scenes(struct session *session, const struct lab_options *argume
                                                     .pause_s = arguments->pause_s,
                                                     .timeout_s = arguments->action_timeout_s};
     session->options = arguments->run;
-    if (arguments->save != NULL && directory_make(arguments->save, "--save", error) != 0) {
+    if (arguments->save != nullptr && directory_make(arguments->save, "--save", error) != 0) {
         return error->code;
     }
     if (run_choose_directory(&session->options, "live", error) != 0) {

@@ -9,10 +9,11 @@
 
 /* The struct links_group of this part. */
 #define SEQUENCER_GROUP                                                                                      \
-    {                                                                                                        \
-        .variable = "ORDERED_EXCHANGE", .exchange = "kv3_ordered", .queue = "_ordered",                      \
-        .control = "kv3_control", .sender = SEQUENCER_NAME                                                   \
-    }
+    {.variable = "ORDERED_EXCHANGE",                                                                         \
+     .exchange = "kv3_ordered",                                                                              \
+     .queue = "_ordered",                                                                                    \
+     .control = "kv3_control",                                                                               \
+     .sender = SEQUENCER_NAME}
 
 /* Returns the exit status. */
 int sequencer_main(int argc, char **argv);

@@ -77,7 +77,7 @@ static void free_request(struct chat_broker *broker, struct pending_request *req
 static void refuse(struct chat_broker *broker, const struct text *frames, size_t count, const char *why,
                    bool forwarded)
 {
-    (void)process_decode(&broker->process, CHAT_REQUEST, frames[count - 1], NULL);
+    (void)process_decode(&broker->process, CHAT_REQUEST, frames[count - 1], nullptr);
     struct chat_message answer = chat_message_refusal(&broker->process.received, why);
     refusal_set_outcome(&answer, forwarded);
     process_answer(&broker->clients, frames, count, process_encode(&broker->process, &answer, CHAT_ANSWER));
@@ -145,7 +145,7 @@ static int forward(struct chat_broker *broker, const struct text *frames, size_t
 static bool is_check_that_must_wait(struct chat_broker *broker, struct text request)
 {
     return broker->servers.waiting_count > 0 &&
-           process_decode(&broker->process, CHAT_REQUEST, request, NULL) == 0 &&
+           process_decode(&broker->process, CHAT_REQUEST, request, nullptr) == 0 &&
            chat_message_is_check(&broker->process.received);
 }
 
@@ -199,12 +199,12 @@ static void call_roll(struct chat_broker *broker)
     const struct text frames[] = {ticket_frame(&broker->roll_ticket), text_of(""),
                                   process_encode(&broker->process, &request, CHAT_REQUEST)};
     for (int64_t i = 0; i < broker->roll.connected; i++) {
-        (void)zmq_socket_send(&broker->servers, frames, COUNT_OF(frames), NULL);
+        (void)zmq_socket_send(&broker->servers, frames, COUNT_OF(frames), nullptr);
     }
 }
 
-/* Learns from a ticket that has returned. `request` is NULL if no client waits for it. The broker calls the
- * roll only after a marked answer, so a chat without our servers never sees a roll call. */
+/* Learns from a ticket that has returned. `request` is nullptr if no client waits for it. The broker calls
+ * the roll only after a marked answer, so a chat without our servers never sees a roll call. */
 static void read_mark(struct chat_broker *broker, const struct ticket *ticket,
                       const struct pending_request *request)
 {
@@ -219,7 +219,7 @@ static void read_mark(struct chat_broker *broker, const struct ticket *ticket,
         return;
     }
     watch_servers(broker);
-    if (request != NULL) {
+    if (request != nullptr) {
         roll_call_count(roll, request->roll_number, false);
         if (!roll->is_called && !roll_call_is_complete(roll)) {
             call_roll(broker);
@@ -249,8 +249,8 @@ static bool intercept_outage(struct chat_broker *broker, struct pending_request 
     const struct chat_message *answer = &broker->process.received;
     char reason[CHAT_REASON_MAX + 1];
 
-    if (process_decode(&broker->process, CHAT_ANSWER, bytes, NULL) != 0 || answer->status != STATUS_ERROR ||
-        !refusal_is_outage(answer)) {
+    if (process_decode(&broker->process, CHAT_ANSWER, bytes, nullptr) != 0 ||
+        answer->status != STATUS_ERROR || !refusal_is_outage(answer)) {
         return false;
     }
     text_copy(reason, sizeof reason, refusal_reason(answer));
@@ -279,7 +279,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     broker->awaits_first_answer = false;
     HASH_FIND(hh, broker->pending, ticket.number, sizeof ticket.number, request);
     read_mark(broker, &ticket, request);
-    if (request == NULL) {
+    if (request == nullptr) {
         return; /* a duplicate, a late answer, or one to a roll call */
     }
     if (request->is_repeated && intercept_outage(broker, request, frames[count - 1])) {
@@ -287,7 +287,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     }
     answer[0] = request->frames[0];
     memcpy(answer + 1, frames + 1, (count - 1) * sizeof *frames);
-    (void)zmq_socket_send(&broker->clients, answer, count, NULL); /* the client may be gone */
+    (void)zmq_socket_send(&broker->clients, answer, count, nullptr); /* the client may be gone */
     free_request(broker, request);
 }
 
@@ -296,7 +296,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
 /* A client that sends a request id repeats its requests itself. */
 static bool has_request_id(struct chat_broker *broker, const struct pending_request *request)
 {
-    (void)process_decode(&broker->process, CHAT_REQUEST, request->frames[request->count - 1], NULL);
+    (void)process_decode(&broker->process, CHAT_REQUEST, request->frames[request->count - 1], nullptr);
     return broker->process.received.request_id.length > 0;
 }
 
@@ -317,14 +317,14 @@ static void repeat(struct chat_broker *broker, struct pending_request *request, 
     }
     request->repeat_at_ms = now_ms + broker->timeout_ms;
     request->is_repeated = true;
-    (void)send_to_server(broker, &request->ticket, request->frames, request->count, NULL);
+    (void)send_to_server(broker, &request->ticket, request->frames, request->count, nullptr);
 }
 
 /* The wait for an answer begins anew while requests queue up here: no server is connected, or all are busy.
  */
 static void repeat_unanswered(struct chat_broker *broker, uint64_t now_ms)
 {
-    for (struct pending_request *request = broker->pending; request != NULL; request = request->hh.next) {
+    for (struct pending_request *request = broker->pending; request != nullptr; request = request->hh.next) {
         if (broker->servers.waiting_count > 0) {
             request->repeat_at_ms = MAX(request->repeat_at_ms, now_ms + broker->timeout_ms);
         } else if (now_ms >= request->repeat_at_ms) {
@@ -339,7 +339,7 @@ static void refuse_overdue(struct chat_broker *broker, uint64_t now_ms)
     uint64_t answer_ms = SESSION_TRIES * broker->timeout_ms;
     struct pending_request *request;
 
-    while ((request = broker->pending) != NULL && now_ms - request->since_ms >= answer_ms) {
+    while ((request = broker->pending) != nullptr && now_ms - request->since_ms >= answer_ms) {
         const char *why = has_request_id(broker, request) ? CHAT_NO_PRIMARY : CHAT_NO_ANSWER;
         refuse(broker, request->frames, request->count, why, true);
         free_request(broker, request);
@@ -397,7 +397,7 @@ int broker_main(void)
     file_limit_watch(&broker.file_limit, process, &broker.clients);
     process_listen(process, &broker.servers, servers, "SERVERS_PORT", 5556);
     process_run(process);
-    while (broker.pending != NULL) {
+    while (broker.pending != nullptr) {
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer misses that HASH_DEL advances the head */
         free_request(&broker, broker.pending);
     }

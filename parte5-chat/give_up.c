@@ -37,7 +37,7 @@ static void ask(struct give_up *command, enum chat_service service, bool to_name
     for (unsigned i = 1; i <= command->members.count; i++) {
         bool is_named = (command->named & SERVER_BIT(i)) != 0;
         if (is_named == to_named) {
-            (void)zmq_socket_send(&command->sockets[i], frames, 2, NULL);
+            (void)zmq_socket_send(&command->sockets[i], frames, 2, nullptr);
         }
     }
     command->until_ms = clock_monotonic_ms() + ANSWER_MS;
@@ -49,7 +49,7 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
     const char *name = command->members.items[socket - command->sockets].name;
     const struct chat_message *answer = &command->process.received;
 
-    if (process_decode(&command->process, CHAT_ANSWER, frames[count - 1], NULL) != 0 ||
+    if (process_decode(&command->process, CHAT_ANSWER, frames[count - 1], nullptr) != 0 ||
         command->process.leaving) {
         return;
     }
@@ -89,10 +89,10 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
 
 static int read_names(struct give_up *command, char *const names[], size_t count, struct error *error)
 {
-    if (config_text("SERVERS", NULL) == NULL) {
+    if (config_text("SERVERS", nullptr) == nullptr) {
         return error_set(error, ERROR_CONFIG, "SERVERS is not set: use the same value as the servers");
     }
-    if (members_read(&command->members, NULL, error) != 0) {
+    if (members_read(&command->members, nullptr, error) != 0) {
         return error->code;
     }
     for (size_t i = 0; i < count; i++) {

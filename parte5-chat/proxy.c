@@ -42,7 +42,7 @@ static void handle_volume_message(struct proxy *proxy, struct text id)
     }
     struct volume_message answer = volume_message_of(proxy->volume_id);
     struct text frame = text_of(answer.text);
-    (void)zmq_socket_send(&proxy->servers, &frame, 1, NULL); /* a server repeats its question */
+    (void)zmq_socket_send(&proxy->servers, &frame, 1, nullptr); /* a server repeats its question */
 }
 
 static void on_publication(struct zmq_socket *socket, const struct text *frames, size_t count)
@@ -53,16 +53,15 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
     if (volume_message_read(frames[0], &id)) {
         handle_volume_message(proxy, id);
     } else {
-        (void)zmq_socket_send(&proxy->clients, frames, count, NULL); /* on_tick logs the losses */
+        (void)zmq_socket_send(&proxy->clients, frames, count, nullptr); /* on_tick logs the losses */
     }
 }
 
-static void on_tick(struct chat_process *process, uint64_t now_ms)
+static void on_tick(struct chat_process *process, uint64_t)
 {
     struct proxy *proxy = container_of(process, struct proxy, process);
     struct zmq_socket *clients = &proxy->clients;
 
-    (void)now_ms;
     proxy->volume_quiet_ticks++;
     process_watch_servers(process, &proxy->servers, N_("no server is connected: nothing is published"));
     if (clients->overflows > 0 && log_begin(&process->log, LOG_WARNING, "discard")) {

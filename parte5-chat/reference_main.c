@@ -65,7 +65,7 @@ static int file_result(const struct reference_process *reference, int reason, st
 
 static int write_ranks(const struct reference_process *reference, struct error *error)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     for (unsigned i = 0; i < reference->rule.count; i++) {
         buffer_add_format(&lines, "%s\n", reference->rule.servers[i].name);
@@ -77,13 +77,13 @@ static int write_ranks(const struct reference_process *reference, struct error *
 
 static bool has_whole_line(struct text text)
 {
-    return text.length > 0 && memchr(text.bytes, '\n', text.length) != NULL;
+    return text.length > 0 && memchr(text.bytes, '\n', text.length) != nullptr;
 }
 
 /* Ignores a last line that a crash of an earlier version cut off. That rank was never sent to a server. */
 static int read_ranks(struct reference_process *reference, struct error *error)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
     int reason = file_read(reference->path, RANKS_FILE_MAX, &lines);
     struct text rest = buffer_text(&lines);
     int code;
@@ -125,12 +125,12 @@ static int register_server(struct reference_process *reference, struct text name
 /* Ranks the servers of SERVERS by their positions there. */
 static int rank_members(struct reference_process *reference, struct error *error)
 {
-    struct chat_members members = {0};
+    struct chat_members members = {};
 
-    if (config_text("SERVERS", NULL) == NULL) {
+    if (config_text("SERVERS", nullptr) == nullptr) {
         return 0;
     }
-    int code = members_read(&members, NULL, error);
+    int code = members_read(&members, nullptr, error);
 
     for (unsigned i = 1; code == 0 && i <= members.count; i++) {
         int rank = register_server(reference, text_of(members.items[i].name), error);
@@ -163,7 +163,8 @@ static void hear_chat(struct reference_process *reference, struct text address,
     text_copy(reference->served_chat.text, sizeof reference->served_chat.text, heartbeat->chat_id);
     reference->served_until_ms = clock_monotonic_ms() + reference->rule.timeout_ms;
 
-    struct holder *holder = &reference->holders[reference_register(&reference->rule, heartbeat->user, NULL)];
+    struct holder *holder =
+        &reference->holders[reference_register(&reference->rule, heartbeat->user, nullptr)];
     memcpy(holder->address, address.bytes, address.length);
     holder->length = address.length;
 }
@@ -182,7 +183,7 @@ static bool is_connected(struct reference_process *reference, unsigned number)
     const struct text frames[] = {address_of(&reference->holders[number]), text_of(""),
                                   process_encode(&reference->process, &answer, CHAT_ANSWER)};
 
-    return zmq_socket_send(&reference->servers, frames, COUNT_OF(frames), NULL) != ERROR_NETWORK;
+    return zmq_socket_send(&reference->servers, frames, COUNT_OF(frames), nullptr) != ERROR_NETWORK;
 }
 
 /* `asker` is the address of the current request, and so needs no test. */
@@ -347,7 +348,7 @@ static void on_frames(struct zmq_socket *socket, const struct text *frames, size
     if (code != 0) {
         answer = chat_message_refusal(request, error.text);
     } else if (request->service != SERVICE_LIST) {
-        unsigned number = (unsigned)reference_register(&reference->rule, request->user, NULL);
+        unsigned number = (unsigned)reference_register(&reference->rule, request->user, nullptr);
         log_arrival(reference, number, alive_before);
         compare_lists(reference, number, request->message, &answer);
     }
@@ -365,7 +366,7 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
     const struct chat_message *request = &reference->process.received;
 
     if (bad_network_is_bad(&reference->network) &&
-        process_decode(&reference->process, CHAT_REQUEST, frames[count - 1], NULL) == 0 &&
+        process_decode(&reference->process, CHAT_REQUEST, frames[count - 1], nullptr) == 0 &&
         request->user.length > 0) {
         bad_network_receive(&reference->network, request->user, socket, frames, count);
     } else {
@@ -375,12 +376,11 @@ static void on_request(struct zmq_socket *socket, const struct text *frames, siz
 
 /* ---- the process ---- */
 
-static void on_tick(struct chat_process *process, uint64_t now_ms)
+static void on_tick(struct chat_process *process, uint64_t)
 {
     struct reference_process *reference = container_of(process, struct reference_process, process);
     uint64_t before = reference_list(&reference->rule);
 
-    (void)now_ms;
     reference_tick(&reference->rule, fault_watch_now(&reference->network.watch));
     uint64_t departed = before & ~reference_list(&reference->rule);
     for (unsigned number = 1; number <= reference->rule.count; number++) {
@@ -397,7 +397,7 @@ static void on_leave(struct chat_process *process)
 
 int reference_main(void)
 {
-    static const char *const returning_ranks[] = {"same", "new", NULL};
+    static const char *const returning_ranks[] = {"same", "new", nullptr};
     static struct reference_process reference = {
         .process = {.role = "reference", .on_tick = on_tick, .on_leave = on_leave},
         .servers = {.on_message = on_request, .on_malformed = on_request},

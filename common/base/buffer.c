@@ -8,7 +8,7 @@
 void buffer_free(struct buffer *buffer)
 {
     free(buffer->bytes);
-    *buffer = (struct buffer){0};
+    *buffer = (struct buffer){};
 }
 
 void buffer_grow(struct buffer *buffer, size_t more)

@@ -33,7 +33,7 @@ static void set_sentence(struct error *error, enum error_code code, const char *
     const int saved_errno = errno;
     va_list again;
 
-    if (error == NULL) {
+    if (error == nullptr) {
         return;
     }
     va_copy(again, arguments);
@@ -65,7 +65,7 @@ static void append_reason(char *text, size_t size, const char *reason)
 
 static void append_reasons(struct error *error, const char *text, const char *words)
 {
-    if (error != NULL) {
+    if (error != nullptr) {
         append_reason(error->text, sizeof error->text, text);
         append_reason(error->words, sizeof error->words, words);
     }
@@ -84,7 +84,7 @@ void error_because_errno(struct error *error, int number)
 #else
     const char *reason = strerror(number);
 #endif
-    error_because(error, reason != NULL ? reason : N_("an unknown error"));
+    error_because(error, reason != nullptr ? reason : N_("an unknown error"));
 }
 
 int error_set_because(struct error *error, enum error_code code, const char *reason, const char *format, ...)

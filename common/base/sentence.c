@@ -25,7 +25,7 @@ bool sentence_find_holes(const char *pattern, struct text sentence, struct text 
         length = strcspn(pattern, "%");
         const char *from = pattern[length] == '\0' && (size_t)(end - at) >= length ? end - length : at;
         const char *found = memmem(from, (size_t)(end - from), pattern, length);
-        if (found == NULL) {
+        if (found == nullptr) {
             return false;
         }
         holes[i] = (struct text){at, (size_t)(found - at)};
@@ -44,7 +44,7 @@ bool sentence_matches(const char *pattern, struct text sentence)
 void sentence_fill(const char *pattern, const struct text holes[SENTENCE_HOLES_MAX],
                    void (*add_hole)(struct buffer *, struct text), struct buffer *out)
 {
-    for (size_t i = 0; i < SENTENCE_HOLES_MAX && strchr(pattern, '%') != NULL; i++) {
+    for (size_t i = 0; i < SENTENCE_HOLES_MAX && strchr(pattern, '%') != nullptr; i++) {
         size_t length = strcspn(pattern, "%");
         buffer_add(out, pattern, length);
         add_hole(out, holes[i]);
@@ -55,7 +55,7 @@ void sentence_fill(const char *pattern, const struct text holes[SENTENCE_HOLES_M
 
 void sentence_reword(const char *pattern, const char *wording, struct text sentence, struct buffer *out)
 {
-    struct text holes[SENTENCE_HOLES_MAX] = {0};
+    struct text holes[SENTENCE_HOLES_MAX] = {};
 
     (void)sentence_find_holes(pattern, sentence, holes);
     sentence_fill(wording, holes, buffer_add_text, out);
@@ -63,7 +63,7 @@ void sentence_reword(const char *pattern, const char *wording, struct text sente
 
 bool sentence_translate(const char *const *patterns, struct text sentence, struct buffer *out)
 {
-    for (; *patterns != NULL; patterns++) {
+    for (; *patterns != nullptr; patterns++) {
         if (sentence_matches(*patterns, sentence)) {
             sentence_reword(*patterns, gettext(*patterns), sentence, out);
             return true;

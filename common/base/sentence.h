@@ -1,6 +1,6 @@
-/* Sentences that another process has sent in English. A list of patterns, which ends with NULL, names those
- * that it may send. Each conversion of printf in a pattern, such as %s, is a hole: it matches a name or a
- * number. */
+/* Sentences that another process has sent in English. A list of patterns, which ends with nullptr, names
+ * those that it may send. Each conversion of printf in a pattern, such as %s, is a hole: it matches a name or
+ * a number. */
 #ifndef ORDEM_SENTENCE_H
 #define ORDEM_SENTENCE_H
 

@@ -191,12 +191,12 @@ void text_make_printable(char *string)
 
 struct text text_take(struct text *rest, char mark)
 {
-    if (rest->length == 0) { /* its bytes may be NULL */
+    if (rest->length == 0) { /* its bytes may be nullptr */
         return *rest;
     }
     const char *at = memchr(rest->bytes, mark, rest->length);
-    struct text taken = {rest->bytes, at != NULL ? (size_t)(at - rest->bytes) : rest->length};
-    size_t used = taken.length + (at != NULL);
+    struct text taken = {rest->bytes, at != nullptr ? (size_t)(at - rest->bytes) : rest->length};
+    size_t used = taken.length + (at != nullptr);
 
     *rest = (struct text){rest->bytes + used, rest->length - used};
     return taken;
@@ -232,7 +232,7 @@ bool text_is_name(struct text text, size_t most, const char *more)
     for (size_t i = 0; i < text.length; i++) {
         char c = text.bytes[i];
         bool is_alphanumeric = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-        if (!is_alphanumeric && (c == '\0' || strchr(more, c) == NULL)) {
+        if (!is_alphanumeric && (c == '\0' || strchr(more, c) == nullptr)) {
             return false;
         }
     }
@@ -273,7 +273,7 @@ void texts_copy(struct text *copies, char *room, const struct text *texts, size_
 {
     for (size_t i = 0; i < count; i++) {
         copies[i] = (struct text){room, texts[i].length};
-        if (texts[i].length > 0) { /* an empty one may be NULL */
+        if (texts[i].length > 0) { /* an empty one may be nullptr */
             memcpy(room, texts[i].bytes, texts[i].length);
             room += texts[i].length;
         }
@@ -336,5 +336,5 @@ const char *text_find_last(struct text text, char mark)
             return text.bytes + end - 1;
         }
     }
-    return NULL;
+    return nullptr;
 }

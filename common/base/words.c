@@ -27,7 +27,7 @@ static void bind_catalogue(void)
     const char *beside = getenv(WORDS_PROGRAM_VARIABLE);
     char program[PATH_MAX];
 
-    if (realpath(beside != NULL ? beside : PROGRAM_SELF, program) == NULL) {
+    if (realpath(beside != nullptr ? beside : PROGRAM_SELF, program) == nullptr) {
         return;
     }
     const char *folder = dirname(program);
@@ -53,8 +53,8 @@ bool words_use_portuguese(bool wanted)
     setenv("LANGUAGE", wanted ? LANGUAGE : "en", 1);
     if (!wanted) {
         setlocale(LC_MESSAGES, "C");
-    } else if (setlocale(LC_MESSAGES, LANGUAGE ".UTF-8") != NULL ||
-               setlocale(LC_MESSAGES, "C_BR.UTF-8") != NULL) {
+    } else if (setlocale(LC_MESSAGES, LANGUAGE ".UTF-8") != nullptr ||
+               setlocale(LC_MESSAGES, "C_BR.UTF-8") != nullptr) {
         bind_catalogue();
     }
     return was_portuguese;

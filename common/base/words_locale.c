@@ -10,7 +10,7 @@
 static bool is_language(const char *name, const char *language)
 {
     size_t length = strlen(language);
-    return strncmp(name, language, length) == 0 && strchr("_.@:", name[length]) != NULL;
+    return strncmp(name, language, length) == 0 && strchr("_.@:", name[length]) != nullptr;
 }
 
 /* The first of these variables that is set and not empty names the locale of messages. Returns "" if
@@ -21,7 +21,7 @@ static const char *find_locale(void)
 
     for (size_t i = 0; i < COUNT_OF(variables); i++) {
         const char *locale = getenv(variables[i]);
-        if (locale != NULL && locale[0] != '\0') {
+        if (locale != nullptr && locale[0] != '\0') {
             return locale;
         }
     }
@@ -38,7 +38,7 @@ bool words_want_portuguese(const char *usual)
     if (strcmp(locale, "C") == 0 || strcmp(locale, "POSIX") == 0) {
         return false;
     }
-    while (languages != NULL && *languages != '\0') {
+    while (languages != nullptr && *languages != '\0') {
         if (is_language(languages, "pt")) {
             return true;
         }
@@ -46,7 +46,7 @@ bool words_want_portuguese(const char *usual)
             return false;
         }
         const char *colon = strchr(languages, ':');
-        languages = colon != NULL ? colon + 1 : NULL;
+        languages = colon != nullptr ? colon + 1 : nullptr;
     }
     return is_language(locale[0] != '\0' ? locale : usual, "pt");
 }
@@ -55,7 +55,7 @@ const char *words_number(char room[WORDS_NUMBER_MAX], double value, int decimals
 {
     snprintf(room, WORDS_NUMBER_MAX, "%.*f", decimals, value);
     char *point = strchr(room, '.');
-    if (point != NULL && words_are_portuguese()) {
+    if (point != nullptr && words_are_portuguese()) {
         *point = ',';
     }
     return room;

@@ -2,8 +2,6 @@
 #ifndef ORDEM_WORDS_LOCALE_H
 #define ORDEM_WORDS_LOCALE_H
 
-#include <stdbool.h>
-
 /* True if LANGUAGE, LC_ALL, LC_MESSAGES or LANG requests Portuguese. `usual` is the locale, such as "C", for
  * a user who has set none. */
 bool words_want_portuguese(const char *usual);

@@ -14,7 +14,7 @@ __attribute__((constructor)) static void set_allocator(void)
 
 cJSON *document_add(cJSON *parent, const char *name, cJSON *item)
 {
-    if (name != NULL) {
+    if (name != nullptr) {
         cJSON_AddItemToObject(parent, name, item);
     } else {
         cJSON_AddItemToArray(parent, item);
@@ -31,7 +31,7 @@ static void add_raw(cJSON *parent, const char *name, struct buffer *json)
 
 void document_add_text(cJSON *parent, const char *name, struct text text)
 {
-    struct buffer json = {0};
+    struct buffer json = {};
 
     json_write_string(&json, text);
     add_raw(parent, name, &json);
@@ -39,7 +39,7 @@ void document_add_text(cJSON *parent, const char *name, struct text text)
 
 void document_add_int(cJSON *parent, const char *name, int64_t number)
 {
-    struct buffer json = {0};
+    struct buffer json = {};
 
     buffer_add_int(&json, number);
     add_raw(parent, name, &json);
@@ -47,7 +47,7 @@ void document_add_int(cJSON *parent, const char *name, int64_t number)
 
 void document_add_unsigned(cJSON *parent, const char *name, uint64_t number)
 {
-    struct buffer json = {0};
+    struct buffer json = {};
 
     buffer_add_format(&json, "%" PRIu64, number);
     add_raw(parent, name, &json);
@@ -55,7 +55,7 @@ void document_add_unsigned(cJSON *parent, const char *name, uint64_t number)
 
 void document_add_decimal(cJSON *parent, const char *name, double number, int decimals)
 {
-    struct buffer json = {0};
+    struct buffer json = {};
 
     if (isfinite(number)) {
         buffer_add_format(&json, "%.*f", decimals, number);
@@ -67,7 +67,7 @@ void document_add_decimal(cJSON *parent, const char *name, double number, int de
 
 void document_add_json(cJSON *parent, const char *name, struct text json)
 {
-    struct buffer copy = {0};
+    struct buffer copy = {};
 
     buffer_add_text(&copy, json);
     add_raw(parent, name, &copy);

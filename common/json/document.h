@@ -2,10 +2,10 @@
  * run.json and NET_FAULTS_FILE are read with json.h, because their seeds have 64 bits.
  *
  * cJSON stores numbers as doubles and strings as C strings. These functions add the values that it would
- * change, as raw items. Each adds a member to an object, or an element to an array if `name` is NULL.
+ * change, as raw items. Each adds a member to an object, or an element to an array if `name` is nullptr.
  *
  * cJSON allocates with memory_new in every program that uses this module, so its constructors never return
- * NULL. */
+ * nullptr. */
 #ifndef ORDEM_DOCUMENT_H
 #define ORDEM_DOCUMENT_H
 
@@ -16,7 +16,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Returns `item`, which now belongs to `parent`: document_add(list, NULL, cJSON_CreateObject()). */
+/* Returns `item`, which now belongs to `parent`: document_add(list, nullptr, cJSON_CreateObject()). */
 cJSON *document_add(cJSON *parent, const char *name, cJSON *item);
 
 /* A string of valid UTF-8, which may contain NUL. Escapes the control characters that a terminal obeys. */

@@ -49,7 +49,7 @@ static bool are_sorted(const struct buffer *names, const struct json_nested *mem
 static void sort_members(struct json_object *object, size_t start, size_t first)
 {
     if (object->nested_count == first) {
-        return; /* an empty object; `nested` may be NULL */
+        return; /* an empty object; `nested` may be nullptr */
     }
     struct json_nested *members = object->nested + first;
     struct buffer *names = &object->names;
@@ -162,7 +162,7 @@ static void add_value(struct json_object *object, struct json_scan *scan)
         add_array(object, scan);
     } else if (json_scan_skip(scan, &value) && c == '"') {
         add_string(object, value);
-    } else if (scan->wrong == NULL) {
+    } else if (scan->wrong == nullptr) {
         buffer_add_text(&object->text, value);
     }
 }
@@ -213,7 +213,7 @@ static int read_all(struct json_object *object, struct text text, struct error *
     struct json_scan scan = json_scan_of(text);
     struct text name;
 
-    if (json_scan_peek(&scan) != '{' && json_scan_skip(&scan, NULL) && json_scan_end(&scan)) {
+    if (json_scan_peek(&scan) != '{' && json_scan_skip(&scan, nullptr) && json_scan_end(&scan)) {
         return error_set(error, ERROR_NOT_JSON, "not a JSON object");
     }
     json_scan_enter(&scan, '{');
@@ -257,7 +257,7 @@ const struct json_member *json_object_find(const struct json_object *object, str
             return &object->members[i - 1];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 int json_expect(const struct json_member *member, const char *name, enum json_kind kind, struct error *error)
@@ -273,7 +273,7 @@ bool json_object_int(const struct json_object *object, const char *name, int64_t
                      int64_t *number)
 {
     const struct json_member *member = json_object_get(object, name);
-    return member != NULL && member->kind == JSON_NUMBER && text_to_int(member->text, least, most, number);
+    return member != nullptr && member->kind == JSON_NUMBER && text_to_int(member->text, least, most, number);
 }
 
 void json_object_free(struct json_object *object)
@@ -283,7 +283,7 @@ void json_object_free(struct json_object *object)
     buffer_free(&object->text);
     buffer_free(&object->names);
     buffer_free(&object->scratch);
-    *object = (struct json_object){0};
+    *object = (struct json_object){};
 }
 
 const char *json_kind_name(enum json_kind kind)
@@ -329,7 +329,7 @@ void json_write_string(struct buffer *out, struct text text)
             buffer_add_format(out, "\\u%04x", c);
         }
     }
-    if (text.length > plain) { /* text.bytes may be NULL */
+    if (text.length > plain) { /* text.bytes may be nullptr */
         buffer_add(out, text.bytes + plain, text.length - plain);
     }
     buffer_add_char(out, '"');
@@ -341,7 +341,7 @@ void json_write_double(struct buffer *out, double number)
 
     for (int precision = 15; precision <= 17; precision++) {
         snprintf(digits, sizeof digits, "%.*g", precision, number);
-        if (strtod(digits, NULL) == number) {
+        if (strtod(digits, nullptr) == number) {
             break;
         }
     }

@@ -13,7 +13,7 @@ struct json_scan json_scan_of(struct text text)
 
 static bool fail(struct json_scan *scan, const char *wrong)
 {
-    if (scan->wrong == NULL) {
+    if (scan->wrong == nullptr) {
         scan->wrong = wrong;
     }
     return false;
@@ -30,7 +30,7 @@ static void skip_blanks(struct json_scan *scan)
 char json_scan_peek(struct json_scan *scan)
 {
     skip_blanks(scan);
-    return scan->wrong == NULL && scan->at < scan->end ? *scan->at : '\0';
+    return scan->wrong == nullptr && scan->at < scan->end ? *scan->at : '\0';
 }
 
 /* ---- strings, numbers and words ---- */
@@ -89,7 +89,7 @@ static bool skip_escape(struct json_scan *scan)
     if (c == 'u') {
         return skip_unit(scan);
     }
-    if (c == '\0' || strchr("\"\\/bfnrt", c) == NULL) {
+    if (c == '\0' || strchr("\"\\/bfnrt", c) == nullptr) {
         return fail(scan, N_("an invalid escape in a string"));
     }
     return true;
@@ -99,7 +99,7 @@ static bool skip_escape(struct json_scan *scan)
 static bool skip_string(struct json_scan *scan)
 {
     scan->at++;
-    while (scan->wrong == NULL) {
+    while (scan->wrong == nullptr) {
         scan->at += text_plain_length((struct text){scan->at, (size_t)(scan->end - scan->at)});
         if (scan->at == scan->end) {
             return fail(scan, N_("an unterminated string"));
@@ -232,7 +232,7 @@ static bool has_next(struct json_scan *scan, char closing)
 
 bool json_scan_member(struct json_scan *scan, struct text *name)
 {
-    if (scan->wrong != NULL || !has_next(scan, '}')) {
+    if (scan->wrong != nullptr || !has_next(scan, '}')) {
         return false;
     }
     if (json_scan_peek(scan) != '"') {
@@ -252,7 +252,7 @@ bool json_scan_member(struct json_scan *scan, struct text *name)
 
 bool json_scan_item(struct json_scan *scan)
 {
-    return scan->wrong == NULL && has_next(scan, ']');
+    return scan->wrong == nullptr && has_next(scan, ']');
 }
 
 static bool skip_nested(struct json_scan *scan, char bracket)
@@ -261,9 +261,9 @@ static bool skip_nested(struct json_scan *scan, char bracket)
 
     json_scan_enter(scan, bracket);
     while (bracket == '{' ? json_scan_member(scan, &name) : json_scan_item(scan)) {
-        json_scan_skip(scan, NULL);
+        json_scan_skip(scan, nullptr);
     }
-    return scan->wrong == NULL;
+    return scan->wrong == nullptr;
 }
 
 static bool skip_value(struct json_scan *scan, char c)
@@ -296,7 +296,7 @@ bool json_scan_skip(struct json_scan *scan, struct text *value)
     bool valid = skip_value(scan, c);
 
     scan->first = false;
-    if (valid && value != NULL) {
+    if (valid && value != nullptr) {
         *value = (struct text){start, (size_t)(scan->at - start)};
     }
     return valid;
@@ -327,8 +327,8 @@ void json_scan_decode(struct text written, struct buffer *out)
 
     while (scan.at < scan.end) {
         const char *escape = memchr(scan.at, '\\', (size_t)(scan.end - scan.at));
-        buffer_add(out, scan.at, (size_t)((escape != NULL ? escape : scan.end) - scan.at));
-        if (escape == NULL) {
+        buffer_add(out, scan.at, (size_t)((escape != nullptr ? escape : scan.end) - scan.at));
+        if (escape == nullptr) {
             return;
         }
         scan.at = escape + 2;
@@ -336,7 +336,7 @@ void json_scan_decode(struct text written, struct buffer *out)
         if (escape[1] == 'u') {
             decode_unit(&scan, out);
         } else {
-            buffer_add_char(out, letter != NULL ? characters[letter - letters] : escape[1]);
+            buffer_add_char(out, letter != nullptr ? characters[letter - letters] : escape[1]);
         }
     }
 }
@@ -351,14 +351,14 @@ void json_scan_pass(struct json_scan *scan, size_t length)
 
 bool json_scan_end(struct json_scan *scan)
 {
-    if (scan->wrong == NULL && (scan->depth > 0 || scan->at == scan->start)) {
+    if (scan->wrong == nullptr && (scan->depth > 0 || scan->at == scan->start)) {
         fail(scan, N_("unexpected end of input"));
     }
     skip_blanks(scan);
     if (scan->at < scan->end) {
         fail(scan, N_("there is extra text after the value"));
     }
-    return scan->wrong == NULL;
+    return scan->wrong == nullptr;
 }
 
 int json_scan_refuse(const struct json_scan *scan, struct error *error)
@@ -366,7 +366,7 @@ int json_scan_refuse(const struct json_scan *scan, struct error *error)
     size_t place = (size_t)(scan->at - scan->start);
 
     error_set(error, ERROR_NOT_JSON, "not JSON of the expected form: %s, at byte %zu", scan->wrong, place);
-    if (error != NULL) {
+    if (error != nullptr) {
         snprintf(error->words, sizeof error->words, _("not JSON of the expected form: %s, at byte %zu"),
                  _(scan->wrong), place);
     }

@@ -90,7 +90,7 @@ void group_folder_leave(struct group_seat *seat)
     if (seat->is_taken && seat->group >= 0) {
         close(seat->group);
     }
-    *seat = (struct group_seat){0};
+    *seat = (struct group_seat){};
 }
 
 bool group_folder_is_running(const char *folder, const char *name)

@@ -4,7 +4,6 @@
 #ifndef ORDEM_LOG_LIMIT_H
 #define ORDEM_LOG_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LOG_LIMIT_BURST     5 /* lines written in each window */

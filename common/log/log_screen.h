@@ -20,8 +20,6 @@
 #include "common/base/buffer.h"
 #include "common/base/text.h"
 
-#include <stdbool.h>
-
 #define LOG_SHORT_ID_LENGTH 8
 
 /* The screen of one process. Initialise it with zeros, and set the options. */

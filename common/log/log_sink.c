@@ -21,7 +21,7 @@ static int open_file(const char *path)
 /* A crash may have cut the last line of an earlier run. */
 static bool ends_inside_line(const char *path)
 {
-    struct buffer last = {0};
+    struct buffer last = {};
 
     file_read_tail(path, 1, &last);
     bool is_cut = last.length > 0 && last.bytes[0] != '\n';
@@ -173,7 +173,7 @@ bool log_sink_flush(struct log_sink *sink, const char *node)
 
 void log_sink_close(struct log_sink *sink)
 {
-    if (sink->path != NULL && sink->descriptor >= 0) {
+    if (sink->path != nullptr && sink->descriptor >= 0) {
         close(sink->descriptor);
     }
     buffer_free(&sink->pending);

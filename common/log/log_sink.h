@@ -8,13 +8,12 @@
 #include "common/base/buffer.h"
 #include "common/base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct log_sink {
     struct buffer pending; /* whole lines that are not written yet */
     int descriptor;        /* -1 if there is none */
-    const char *path;      /* NULL for the screen; not owned */
+    const char *path;      /* nullptr for the screen; not owned */
     uint64_t max;          /* the file's size limit in bytes; 0 for none */
     bool failed;           /* the last write failed */
     bool torn;             /* the last write stopped in the middle of a line */

@@ -23,7 +23,7 @@ static size_t number_at(const struct buffer *catalogue, size_t offset)
     return number;
 }
 
-/* Returns NULL after the last text. The table has a length and an offset for each. */
+/* Returns nullptr after the last text. The table has a length and an offset for each. */
 static const char *text_at(size_t index)
 {
     static struct buffer catalogue; /* lives until the program exits */
@@ -34,21 +34,21 @@ static const char *text_at(size_t index)
     size_t offset =
         number_at(&catalogue, number_at(&catalogue, MO_TABLE) + (2 * index + 1) * sizeof(uint32_t));
     bool exists = index < number_at(&catalogue, MO_COUNT) && offset > 0 && offset < catalogue.length;
-    return exists ? buffer_string(&catalogue) + offset : NULL;
+    return exists ? buffer_string(&catalogue) + offset : nullptr;
 }
 
 /* ---- translating ---- */
 
-/* Returns the format that explains most of the sentence, or NULL. It must explain at least a word or two: a
- * format such as "%s of %s" would match many sentences by chance. */
+/* Returns the format that explains most of the sentence, or nullptr. It must explain at least a word or two:
+ * a format such as "%s of %s" would match many sentences by chance. */
 static const char *find_format(struct text sentence)
 {
-    const char *best = NULL;
+    const char *best = nullptr;
     size_t least_left = SIZE_MAX;
     const char *format;
 
-    for (size_t i = 0; (format = text_at(i)) != NULL; i++) {
-        struct text holes[SENTENCE_HOLES_MAX] = {0};
+    for (size_t i = 0; (format = text_at(i)) != nullptr; i++) {
+        struct text holes[SENTENCE_HOLES_MAX] = {};
         if (sentence_find_holes(format, sentence, holes)) {
             size_t left = texts_length(holes, SENTENCE_HOLES_MAX);
             if (left < least_left && (left == 0 || sentence.length - left >= strlen(" answers"))) {
@@ -78,7 +78,7 @@ static size_t find_cause(struct text sentence)
 
     for (size_t at = 1; at + strlen(CAUSE) <= sentence.length; at++) {
         bool is_joint = memcmp(sentence.bytes + at, CAUSE, strlen(CAUSE)) == 0;
-        if (is_joint && (length == 0 || find_format((struct text){sentence.bytes, at}) != NULL)) {
+        if (is_joint && (length == 0 || find_format((struct text){sentence.bytes, at}) != nullptr)) {
             length = at;
         }
     }
@@ -92,10 +92,10 @@ void log_words_add(struct buffer *out, struct text sentence)
         return;
     }
     const char *format = find_format(sentence);
-    size_t length = format == NULL ? find_cause(sentence) : 0;
-    struct text holes[SENTENCE_HOLES_MAX] = {0};
+    size_t length = format == nullptr ? find_cause(sentence) : 0;
+    struct text holes[SENTENCE_HOLES_MAX] = {};
 
-    if (format != NULL) {
+    if (format != nullptr) {
         (void)sentence_find_holes(format, sentence, holes);
         sentence_fill(_(format), holes, add_hole, out);
     } else if (length > 0) {

@@ -88,7 +88,7 @@ void alarm_remove(struct alarm *alarm, struct deadline *deadline)
 
 struct deadline *alarm_first(const struct alarm *alarm)
 {
-    return alarm->count > 0 ? alarm->heap[1].deadline : NULL;
+    return alarm->count > 0 ? alarm->heap[1].deadline : nullptr;
 }
 
 void alarm_free(struct alarm *alarm)
@@ -97,6 +97,6 @@ void alarm_free(struct alarm *alarm)
         alarm->heap[alarm->count].deadline->place = 0;
     }
     free(alarm->heap);
-    alarm->heap = NULL;
+    alarm->heap = nullptr;
     alarm->capacity = 0;
 }

@@ -32,7 +32,7 @@ void alarm_add(struct alarm *alarm, struct deadline *deadline, uint64_t at_ms);
 /* Cancels a deadline, if it is set. */
 void alarm_remove(struct alarm *alarm, struct deadline *deadline);
 
-/* The earliest deadline, or NULL. */
+/* The earliest deadline, or nullptr. */
 struct deadline *alarm_first(const struct alarm *alarm);
 
 /* Cancels the remaining deadlines. Call it after the timer has closed. */

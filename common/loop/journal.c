@@ -18,21 +18,20 @@ static void on_turn(uv_check_t *turn)
 }
 
 /* An active idle handle keeps the loop from blocking; its callback has nothing to do. */
-static void on_hurry(uv_idle_t *hurry)
+static void on_hurry(uv_idle_t *)
 {
-    (void)hurry;
 }
 
 struct error *journal_begin(struct journal *journal)
 {
     if (!journal->writes) {
         journal->writes = true;
-        journal->error = (struct error){0};
+        journal->error = (struct error){};
         uv_check_start(&journal->turn, on_turn);
         uv_idle_start(&journal->hurry, on_hurry);
         (void)database_run(&journal->database, "BEGIN", N_("beginning"), &journal->error);
     }
-    return journal->error.code == ERROR_NONE ? &journal->error : NULL;
+    return journal->error.code == ERROR_NONE ? &journal->error : nullptr;
 }
 
 static void end_turn(struct journal *journal)
@@ -76,6 +75,6 @@ void journal_drop(struct journal *journal)
 
 void journal_leave(struct journal *journal)
 {
-    uv_close((uv_handle_t *)&journal->turn, NULL);
-    uv_close((uv_handle_t *)&journal->hurry, NULL);
+    uv_close((uv_handle_t *)&journal->turn, nullptr);
+    uv_close((uv_handle_t *)&journal->hurry, nullptr);
 }

@@ -29,7 +29,7 @@ struct journal {
 /* The owner sets the callbacks before this call. */
 void journal_open(struct journal *journal, uv_loop_t *loop);
 
-/* Call before each write. Returns the error to fill if the write fails; NULL if this turn has failed. */
+/* Call before each write. Returns the error to fill if the write fails; nullptr if this turn has failed. */
 struct error *journal_begin(struct journal *journal);
 
 /* Ends the turn now, if anything was written. */

@@ -11,11 +11,10 @@ static const struct {
     const char *name;
 } stop_signals[] = {{SIGINT, "SIGINT"}, {SIGTERM, "SIGTERM"}, {SIGHUP, "SIGHUP"}};
 
-static void on_signal(uv_signal_t *handle, int number)
+static void on_signal(uv_signal_t *handle, int)
 {
     struct runtime *runtime = handle->loop->data;
 
-    (void)number;
     runtime->on_signal(runtime, stop_signals[handle - runtime->signals].name);
 }
 
@@ -27,7 +26,7 @@ static void on_before_wait(uv_prepare_t *handle)
 static void on_tick(uv_timer_t *handle)
 {
     struct runtime *runtime = container_of(handle, struct runtime, tick);
-    if (runtime->on_tick != NULL) {
+    if (runtime->on_tick != nullptr) {
         runtime->on_tick(runtime, clock_monotonic_ms());
     }
 }
@@ -68,16 +67,16 @@ static void block_hangup(void)
 
     sigemptyset(&signals);
     sigaddset(&signals, SIGHUP);
-    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+    pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 }
 
 void runtime_close(struct runtime *runtime)
 {
     block_hangup();
-    uv_close((uv_handle_t *)&runtime->before_wait, NULL);
-    uv_close((uv_handle_t *)&runtime->tick, NULL);
+    uv_close((uv_handle_t *)&runtime->before_wait, nullptr);
+    uv_close((uv_handle_t *)&runtime->tick, nullptr);
     for (size_t i = 0; i < COUNT_OF(stop_signals); i++) {
-        uv_close((uv_handle_t *)&runtime->signals[i], NULL);
+        uv_close((uv_handle_t *)&runtime->signals[i], nullptr);
     }
     signal(SIGHUP, SIG_IGN); /* for the threads of libraries, which may not block it */
 }

@@ -18,7 +18,7 @@ struct runtime {
 
     /* SIGINT, SIGTERM or SIGHUP has asked the process to stop. */
     void (*on_signal)(struct runtime *, const char *name);
-    /* Called every RUNTIME_TICK_MS with the monotonic time; may be NULL. */
+    /* Called every RUNTIME_TICK_MS with the monotonic time; may be nullptr. */
     void (*on_tick)(struct runtime *, uint64_t now_ms);
 };
 

@@ -15,8 +15,8 @@ static bool normalise_address(struct bind_host *host)
         uv_ip6_addr(host->text, 0, (struct sockaddr_in6 *)&address) != 0) {
         return false;
     }
-    return getnameinfo((const struct sockaddr *)&address, sizeof address, host->text, sizeof host->text, NULL,
-                       0, NI_NUMERICHOST) == 0;
+    return getnameinfo((const struct sockaddr *)&address, sizeof address, host->text, sizeof host->text,
+                       nullptr, 0, NI_NUMERICHOST) == 0;
 }
 
 int bind_host_read(struct bind_host *host, struct error *error)
@@ -52,7 +52,7 @@ static bool listens_on(const struct bind_host *host, const struct addrinfo *addr
 {
     char name[sizeof host->text] = "";
 
-    (void)getnameinfo(address->ai_addr, address->ai_addrlen, name, sizeof name, NULL, 0, NI_NUMERICHOST);
+    (void)getnameinfo(address->ai_addr, address->ai_addrlen, name, sizeof name, nullptr, 0, NI_NUMERICHOST);
     const char *reached = strcmp(name, "0.0.0.0") == 0 ? "127.0.0.1" : name; /* as Linux connects */
     if (strcmp(host->text, BIND_LOOPBACK) == 0) {
         return text_is_one_of(text_of(reached), "127.0.0.1 ::1 ::");
@@ -70,10 +70,10 @@ int bind_host_check_own(const struct target *own, const char *variable, struct e
     if (bind_host_read(&host, error) != 0) {
         return ERROR_CONFIG;
     }
-    if (strcmp(host.text, BIND_ALL) == 0 || getaddrinfo(own->host, NULL, &hints, &addresses) != 0) {
+    if (strcmp(host.text, BIND_ALL) == 0 || getaddrinfo(own->host, nullptr, &hints, &addresses) != 0) {
         return 0;
     }
-    for (const struct addrinfo *each = addresses; each != NULL; each = each->ai_next) {
+    for (const struct addrinfo *each = addresses; each != nullptr; each = each->ai_next) {
         listens = listens || listens_on(&host, each);
     }
     freeaddrinfo(addresses);
@@ -88,10 +88,10 @@ int bind_host_check_own(const struct target *own, const char *variable, struct e
 
 bool bind_host_is_needed_at(const char *address)
 {
-    bool is_under_compose = config_text(GROUP_FOLDER_VARIABLE, NULL) != NULL;
+    bool is_under_compose = config_text(GROUP_FOLDER_VARIABLE, nullptr) != nullptr;
     struct target target;
 
-    return !is_under_compose && target_read(&target, address, NULL) == 0 && !target_is_local(&target);
+    return !is_under_compose && target_read(&target, address, nullptr) == 0 && !target_is_local(&target);
 }
 
 void bind_host_explain_refusal(struct error *error, const struct target *target, const char *why)

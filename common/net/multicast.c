@@ -33,8 +33,8 @@ static int read_interface(const char **interface, struct error *error)
 {
     static struct bind_host host;
 
-    *interface = config_text("MULTICAST_INTERFACE", NULL);
-    if (*interface != NULL) {
+    *interface = config_text("MULTICAST_INTERFACE", nullptr);
+    if (*interface != nullptr) {
         return 0;
     }
     if (bind_host_read(&host, error) != 0) {
@@ -42,7 +42,7 @@ static int read_interface(const char **interface, struct error *error)
     }
     if (bind_host_is_loopback(&host)) {
         *interface = LOOPBACK;
-    } else if (strchr(host.text, ':') != NULL) {
+    } else if (strchr(host.text, ':') != nullptr) {
         return error_set(error, ERROR_CONFIG,
                          "BIND_HOST is %s, but the group uses IPv4: set MULTICAST_INTERFACE", host.text);
     } else if (strcmp(host.text, BIND_ALL) != 0) {
@@ -72,7 +72,7 @@ int multicast_options_read(struct multicast_options *options, struct error *erro
 /* Selects the interface by address or by index. Without either, the kernel chooses by route. */
 static int find_interface(const char *interface, struct ip_mreqn *request, struct error *error)
 {
-    if (interface == NULL || inet_pton(AF_INET, interface, &request->imr_address) == 1) {
+    if (interface == nullptr || inet_pton(AF_INET, interface, &request->imr_address) == 1) {
         return 0;
     }
     request->imr_ifindex = (int)if_nametoindex(interface);
@@ -94,7 +94,7 @@ static int receive_batch(struct multicast *multicast)
     for (int i = 0; i < BATCH_SIZE; i++) {
         batch.headers[i].msg_hdr.msg_namelen = sizeof batch.from[i]; /* recvmmsg overwrites it */
     }
-    int count = recvmmsg(multicast->receiver, batch.headers, BATCH_SIZE, MSG_DONTWAIT, NULL);
+    int count = recvmmsg(multicast->receiver, batch.headers, BATCH_SIZE, MSG_DONTWAIT, nullptr);
     for (int i = 0; i < count; i++) {
         if (batch.from[i].sin_port == multicast->own_port) {
             multicast->awaits_own = false;
@@ -115,10 +115,9 @@ void multicast_receive(struct multicast *multicast)
     }
 }
 
-static void on_readable(uv_poll_t *handle, int status, int events)
+static void on_readable(uv_poll_t *handle, int status, int)
 {
     (void)status; /* recvmmsg consumes an error of the socket */
-    (void)events;
     multicast_receive(container_of(handle, struct multicast, readable));
 }
 
@@ -134,7 +133,7 @@ int multicast_send(struct multicast *multicast, struct text bytes, struct error 
 
 uint32_t multicast_take_drops(struct multicast *multicast)
 {
-    uint32_t memory_info[SK_MEMINFO_VARS] = {0};
+    uint32_t memory_info[SK_MEMINFO_VARS] = {};
     socklen_t length = sizeof memory_info;
 
     if (getsockopt(multicast->receiver, SOL_SOCKET, SO_MEMINFO, memory_info, &length) != 0) {
@@ -160,7 +159,7 @@ static void identify_interface(struct multicast *multicast)
 {
     struct if_nameindex *all = if_nameindex();
 
-    if (all == NULL) {
+    if (all == nullptr) {
         return;
     }
     for (const struct if_nameindex *each = all; each->if_index != 0; each++) {
@@ -180,7 +179,7 @@ static int join_again(struct multicast *multicast)
 {
     struct ip_mreqn membership = {.imr_multiaddr = multicast->group.sin_addr};
 
-    if (find_interface(multicast->wanted_interface, &membership, NULL) != 0) {
+    if (find_interface(multicast->wanted_interface, &membership, nullptr) != 0) {
         return ENODEV;
     }
     if (setsockopt(multicast->receiver, IPPROTO_IP, IP_ADD_MEMBERSHIP, &membership, sizeof membership) != 0) {
@@ -192,7 +191,7 @@ static int join_again(struct multicast *multicast)
         (void)change_membership(multicast, IP_DROP_MEMBERSHIP, multicast->interface_index);
     }
     identify_interface(multicast);
-    if (multicast->wanted_interface != NULL) {
+    if (multicast->wanted_interface != nullptr) {
         (void)setsockopt(multicast->sender, IPPROTO_IP, IP_MULTICAST_IF, &membership, sizeof membership);
     }
     return 0;
@@ -208,10 +207,10 @@ static void follow_interface(struct multicast *multicast, struct log *log)
     if (lacks_interface && !multicast->lacks_interface) {
         log_say(log, LOG_WARNING, "disconnect",
                 "%s is gone: this node cannot reach the group until it returns",
-                wanted != NULL ? STRING_OF(N_("the interface %s"), wanted) : N_("the route"));
+                wanted != nullptr ? STRING_OF(N_("the interface %s"), wanted) : N_("the route"));
     } else if (reason == 0 || has_returned) {
         log_say(log, LOG_INFO, "connect", "%s: joined the group on %s",
-                wanted != NULL ? N_("the interface is back") : N_("the route has changed"),
+                wanted != nullptr ? N_("the interface is back") : N_("the route has changed"),
                 multicast->interface);
         multicast->has_checked_tunnel = false;
     }
@@ -221,7 +220,7 @@ static void follow_interface(struct multicast *multicast, struct log *log)
 /* A VPN often takes the default route. The node then hears itself, but no other machine of its network. */
 static void warn_of_tunnel(const struct multicast *multicast, struct log *log)
 {
-    struct ifreq request = {0};
+    struct ifreq request = {};
 
     text_copy(request.ifr_name, sizeof request.ifr_name, text_of(multicast->interface));
     if (ioctl(multicast->sender, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_POINTOPOINT)) {
@@ -234,7 +233,7 @@ static void warn_of_tunnel(const struct multicast *multicast, struct log *log)
 void multicast_tick(struct multicast *multicast, struct log *log)
 {
     follow_interface(multicast, log);
-    if (multicast->wanted_interface == NULL && !multicast->has_checked_tunnel) {
+    if (multicast->wanted_interface == nullptr && !multicast->has_checked_tunnel) {
         multicast->has_checked_tunnel = true;
         warn_of_tunnel(multicast, log);
     }
@@ -333,7 +332,7 @@ static int set_up_sender(struct multicast *multicast, const struct multicast_opt
     if (set_option(sender, IPPROTO_IP, IP_MULTICAST_LOOP, 1) != 0) {
         return refuse_option("IP_MULTICAST_LOOP", error);
     }
-    if (options->interface != NULL &&
+    if (options->interface != nullptr &&
         setsockopt(sender, IPPROTO_IP, IP_MULTICAST_IF, membership, sizeof *membership) != 0) {
         return refuse_route(options, error);
     }
@@ -367,7 +366,7 @@ static void close_sockets(struct multicast *multicast)
 int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct multicast_options *options,
                    struct error *error)
 {
-    struct ip_mreqn membership = {0};
+    struct ip_mreqn membership = {};
 
     multicast->receiver = multicast->sender = -1;
     multicast->group = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(options->port)};
@@ -389,7 +388,7 @@ int multicast_open(struct multicast *multicast, uv_loop_t *loop, const struct mu
 
 void multicast_close(struct multicast *multicast)
 {
-    uv_close((uv_handle_t *)&multicast->readable, NULL);
+    uv_close((uv_handle_t *)&multicast->readable, nullptr);
     close_sockets(multicast);
 }
 

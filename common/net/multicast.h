@@ -16,7 +16,7 @@ struct multicast_options {
     const char *group;     /* MULTICAST_GROUP: 224.0.0.0 to 239.255.255.255; not owned */
     uint16_t port;         /* MULTICAST_PORT */
     int ttl;               /* MULTICAST_TTL: 1 stays on the local network; each router subtracts 1 */
-    const char *interface; /* MULTICAST_INTERFACE: a name (eth0) or a local address; NULL: by route */
+    const char *interface; /* MULTICAST_INTERFACE: a name (eth0) or a local address; nullptr: by route */
     int receive_buffer;    /* MULTICAST_RECEIVE_BUFFER: bytes to request from the kernel */
 };
 

@@ -12,7 +12,7 @@ bool own_address_is_unassigned(const char *host)
     const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
     struct addrinfo *address;
 
-    if (getaddrinfo(host, NULL, &hints, &address) != 0) {
+    if (getaddrinfo(host, nullptr, &hints, &address) != 0) {
         return false;
     }
     int probe = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -30,7 +30,7 @@ bool own_address_toward(const char *host, char source[TARGET_HOST_MAX])
     struct sockaddr_storage own;
     socklen_t size = sizeof own;
 
-    if (getaddrinfo(host, NULL, &hints, &address) != 0) {
+    if (getaddrinfo(host, nullptr, &hints, &address) != 0) {
         return false;
     }
     int probe = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -38,8 +38,8 @@ bool own_address_toward(const char *host, char source[TARGET_HOST_MAX])
                      getsockname(probe, (struct sockaddr *)&own, &size) == 0;
     close(probe);
     freeaddrinfo(address);
-    return has_route &&
-           getnameinfo((struct sockaddr *)&own, size, source, TARGET_HOST_MAX, NULL, 0, NI_NUMERICHOST) == 0;
+    return has_route && getnameinfo((struct sockaddr *)&own, size, source, TARGET_HOST_MAX, nullptr, 0,
+                                    NI_NUMERICHOST) == 0;
 }
 
 bool own_address_check(struct own_address *own, struct log *log, uint64_t now_ms)

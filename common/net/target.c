@@ -14,7 +14,7 @@
 int target_read(struct target *target, const char *text, struct error *error)
 {
     const char *colon = strrchr(text, ':');
-    struct text host = {text, colon != NULL ? (size_t)(colon - text) : 0};
+    struct text host = {text, colon != nullptr ? (size_t)(colon - text) : 0};
     bool has_brackets = host.length > 2 && text[0] == '[' && text[host.length - 1] == ']';
     int64_t port;
 
@@ -22,7 +22,8 @@ int target_read(struct target *target, const char *text, struct error *error)
         host = (struct text){text + 1, host.length - 2};
     }
     bool is_host = host.length > 0 && host.length < sizeof target->host && text_is_utf8(host) &&
-                   !text_has_control(host) && (has_brackets || memchr(host.bytes, ':', host.length) == NULL);
+                   !text_has_control(host) &&
+                   (has_brackets || memchr(host.bytes, ':', host.length) == nullptr);
     if (!is_host || !text_to_int(text_of(colon + 1), 1, UINT16_MAX, &port)) {
         return error_set(error, ERROR_CONFIG,
                          "the target is \"%.100s\": it must be host:port, with an IPv6 address in brackets",
@@ -92,7 +93,7 @@ static void post_result(struct target_lookup *lookup, int status, struct addrinf
 {
     pthread_mutex_lock(&mutex);
     lookup->status = status;
-    lookup->addresses = status == 0 ? addresses : NULL;
+    lookup->addresses = status == 0 ? addresses : nullptr;
     if (!lookup->cancelled) {
         uv_async_send(&lookup->done);
     }
@@ -102,12 +103,12 @@ static void post_result(struct target_lookup *lookup, int status, struct addrinf
 static void *resolve_name(void *argument)
 {
     struct target_lookup *lookup = argument;
-    struct addrinfo *addresses = NULL;
+    struct addrinfo *addresses = nullptr;
     int status = find_addresses(&lookup->target, 0, &addresses);
 
     post_result(lookup, status, addresses);
     release(lookup);
-    return NULL;
+    return nullptr;
 }
 
 static void on_done(uv_async_t *done)
@@ -118,15 +119,15 @@ static void on_done(uv_async_t *done)
     struct addrinfo *addresses = lookup->addresses;
     bool unknown = lookup->status == EAI_NONAME || lookup->status == EAI_NODATA;
     const char *failure = uv_strerror(unknown ? UV_EAI_NONAME : UV_EAI_AGAIN);
-    lookup->addresses = NULL;
-    lookup->on_resolved(lookup->owner, addresses, addresses != NULL ? NULL : failure);
+    lookup->addresses = nullptr;
+    lookup->on_resolved(lookup->owner, addresses, addresses != nullptr ? nullptr : failure);
 }
 
 struct target_lookup *target_resolve(const struct target *target, uv_loop_t *loop,
                                      target_resolved_fn *on_resolved, void *owner)
 {
     struct target_lookup *lookup = memory_new(sizeof *lookup);
-    struct addrinfo *addresses = NULL;
+    struct addrinfo *addresses = nullptr;
     pthread_t thread;
 
     *lookup = (struct target_lookup){.target = *target,
@@ -135,7 +136,7 @@ struct target_lookup *target_resolve(const struct target *target, uv_loop_t *loo
                                      .references = 2};
     uv_async_init(loop, &lookup->done, on_done);
     bool numeric = find_addresses(target, AI_NUMERICHOST, &addresses) == 0;
-    if (!numeric && pthread_create(&thread, NULL, resolve_name, lookup) == 0) {
+    if (!numeric && pthread_create(&thread, nullptr, resolve_name, lookup) == 0) {
         pthread_detach(thread);
     } else {
         lookup->references = 1;
@@ -151,7 +152,7 @@ static void on_closed(uv_handle_t *done)
 
 void target_lookup_cancel(struct target_lookup *lookup)
 {
-    if (lookup != NULL) {
+    if (lookup != nullptr) {
         pthread_mutex_lock(&mutex);
         lookup->cancelled = true;
         pthread_mutex_unlock(&mutex);

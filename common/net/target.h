@@ -4,7 +4,6 @@
 
 #include "common/base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
@@ -36,7 +35,7 @@ typedef void target_resolved_fn(void *owner, struct addrinfo *addresses, const c
 struct target_lookup *target_resolve(const struct target *target, uv_loop_t *loop,
                                      target_resolved_fn *on_resolved, void *owner);
 
-/* Abandons a look-up without waiting for it; `on_resolved` is not called. Accepts NULL. */
+/* Abandons a look-up without waiting for it; `on_resolved` is not called. Accepts nullptr. */
 void target_lookup_cancel(struct target_lookup *lookup);
 
 #endif

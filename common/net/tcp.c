@@ -54,7 +54,7 @@ static void on_closed(uv_handle_t *handle)
 
     DL_DELETE(hub->connections, connection);
     hub->peer_count--;
-    if (hub->protocol->on_closed != NULL) {
+    if (hub->protocol->on_closed != nullptr) {
         hub->protocol->on_closed(connection);
     }
     buffer_free(&connection->unsent);
@@ -75,7 +75,7 @@ void tcp_lose(struct tcp_connection *connection, const char *why)
 
 void tcp_close(struct tcp_connection *connection)
 {
-    tcp_lose(connection, NULL);
+    tcp_lose(connection, nullptr);
 }
 
 static void on_shut_down(uv_shutdown_t *request, int status)
@@ -98,7 +98,7 @@ static void finish(struct tcp_connection *connection)
     connection->progress_ms = tcp_time_ms(connection->hub);
     tcp_pause(connection, false);
     if (uv_shutdown(&connection->request.shutdown, (uv_stream_t *)&connection->handle, on_shut_down) != 0) {
-        tcp_lose(connection, NULL);
+        tcp_lose(connection, nullptr);
     }
 }
 
@@ -117,10 +117,9 @@ void tcp_report(struct tcp_connection *connection, const char *why)
     }
 }
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+static void on_alloc(uv_handle_t *handle, size_t, uv_buf_t *room)
 {
     struct tcp_connection *connection = container_of((uv_tcp_t *)handle, struct tcp_connection, handle);
-    (void)suggested;
     *room = uv_buf_init(connection->hub->input, INPUT_SIZE);
 }
 
@@ -129,7 +128,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
     struct tcp_connection *connection = container_of((uv_tcp_t *)stream, struct tcp_connection, handle);
     const struct tcp_protocol *protocol = connection->hub->protocol;
 
-    if (length == UV_EOF && connection->state != TCP_LINGERING && protocol->on_end != NULL &&
+    if (length == UV_EOF && connection->state != TCP_LINGERING && protocol->on_end != nullptr &&
         protocol->on_end(connection)) {
         connection->ended = true;
         return;
@@ -146,7 +145,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
     if (connection->state == TCP_CLOSED) {
         return; /* a callback has closed the connection */
     }
-    if (why != NULL) {
+    if (why != nullptr) {
         tcp_report(connection, why);
         tcp_lose(connection, why);
     } else {
@@ -226,7 +225,7 @@ struct tcp_connection *tcp_connect(struct tcp_hub *hub, const struct sockaddr *a
 /* Sets `peer` to "127.0.0.1:40312" or "[fe80::1]:40312", or to "?:0" if the address is unknown. */
 static void name_peer(struct tcp_connection *connection)
 {
-    union address address = {0};
+    union address address = {};
     int length = sizeof address;
     char text[INET6_ADDRSTRLEN] = "?";
 
@@ -236,7 +235,7 @@ static void name_peer(struct tcp_connection *connection)
     /* A dual-stack socket shows an IPv4 peer with this prefix. */
     struct text host = text_of(text);
     text_skip(&host, "::ffff:");
-    bool is_ipv6 = strchr(host.bytes, ':') != NULL;
+    bool is_ipv6 = strchr(host.bytes, ':') != nullptr;
     snprintf(connection->peer, sizeof connection->peer, is_ipv6 ? "[%s]:%u" : "%s:%u", host.bytes,
              (unsigned)ntohs(address.ip4.sin_port));
 }
@@ -347,10 +346,10 @@ static void flush(struct tcp_connection *connection)
             break;
         }
     }
-    if (connection->state != TCP_CLOSED && protocol->after_flush != NULL) {
+    if (connection->state != TCP_CLOSED && protocol->after_flush != nullptr) {
         protocol->after_flush(connection);
     }
-    if (connection->state == TCP_OPEN && protocol->is_done != NULL && protocol->is_done(connection)) {
+    if (connection->state == TCP_OPEN && protocol->is_done != nullptr && protocol->is_done(connection)) {
         finish(connection);
     }
 }
@@ -363,12 +362,12 @@ static void on_turn(uv_idle_t *handle)
 
     /* Connections that are touched meanwhile wait for the next turn. */
     DL_COUNT2(hub->dirty, connection, count, dirty_next);
-    for (; count > 0 && hub->dirty != NULL; count--) {
+    for (; count > 0 && hub->dirty != nullptr; count--) {
         connection = hub->dirty;
         untouch(connection);
         flush(connection);
     }
-    if (hub->dirty == NULL) {
+    if (hub->dirty == nullptr) {
         uv_idle_stop(handle);
     }
 }
@@ -414,7 +413,7 @@ static void on_housekeeping(uv_timer_t *timer)
 
     hub->checked_ms = tcp_time_ms(hub);
     hub->checked_loop_ms = uv_now(hub->loop);
-    for (struct tcp_connection *connection = hub->connections; connection != NULL;
+    for (struct tcp_connection *connection = hub->connections; connection != nullptr;
          connection = connection->next) {
         uint64_t now_ms = tcp_time_ms(hub); /* a callback may have updated the time and added a connection */
         if (connection->state == TCP_LINGERING && now_ms - connection->progress_ms >= LINGER_MS) {
@@ -437,7 +436,7 @@ void tcp_hub_open(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protoco
     uv_timer_init(loop, &hub->timer);
     uv_timer_init(loop, &hub->grace);
     alarm_open(&hub->alarm, loop, protocol->on_due);
-    if (protocol->check_timeouts != NULL) {
+    if (protocol->check_timeouts != nullptr) {
         uv_timer_start(&hub->timer, on_housekeeping, HOUSEKEEPING_MS, HOUSEKEEPING_MS);
         uv_unref((uv_handle_t *)&hub->timer); /* an idle client does not keep the loop running */
     }
@@ -479,8 +478,8 @@ static int listen_on_loopback6(struct tcp_hub *hub, bool is_any_port)
 
 static void close_listeners(struct tcp_hub *hub)
 {
-    uv_close((uv_handle_t *)&hub->listener, NULL);
-    uv_close((uv_handle_t *)&hub->loopback6_listener, NULL);
+    uv_close((uv_handle_t *)&hub->listener, nullptr);
+    uv_close((uv_handle_t *)&hub->loopback6_listener, nullptr);
 }
 
 int tcp_hub_listen(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protocol *protocol, struct log *log,
@@ -488,7 +487,7 @@ int tcp_hub_listen(struct tcp_hub *hub, uv_loop_t *loop, const struct tcp_protoc
 {
     uv_tcp_t *listener = &hub->listener;
     bool is_loopback = strcmp(host, BIND_LOOPBACK) == 0;
-    union address address = {0};
+    union address address = {};
     int length = sizeof address;
 
     if (uv_ip4_addr(is_loopback ? "127.0.0.1" : host, port, &address.ip4) != 0 &&
@@ -537,14 +536,14 @@ static void on_hub_closed(struct closing *handles)
     alarm_free(&hub->alarm);
     buffer_free(&hub->output);
     free(hub->input);
-    if (hub->protocol->on_hub_closed != NULL) {
+    if (hub->protocol->on_hub_closed != nullptr) {
         hub->protocol->on_hub_closed(hub);
     }
 }
 
 static void close_hub_if_empty(struct tcp_hub *hub)
 {
-    if (hub->closing && hub->connections == NULL) {
+    if (hub->closing && hub->connections == nullptr) {
         hub->handles.on_closed = on_hub_closed;
         closing_add(&hub->handles, (uv_handle_t *)&hub->turn);
         closing_add(&hub->handles, (uv_handle_t *)&hub->timer);
@@ -558,7 +557,7 @@ static void on_grace_over(uv_timer_t *timer)
 {
     struct tcp_hub *hub = container_of(timer, struct tcp_hub, grace);
 
-    for (struct tcp_connection *connection = hub->connections; connection != NULL;
+    for (struct tcp_connection *connection = hub->connections; connection != nullptr;
          connection = connection->next) {
         if (untouch(connection)) {
             flush(connection);
@@ -577,7 +576,7 @@ void tcp_hub_close(struct tcp_hub *hub, uint64_t grace_ms)
     if (hub->is_listening) {
         close_listeners(hub);
     }
-    for (struct tcp_connection *connection = hub->connections; connection != NULL;
+    for (struct tcp_connection *connection = hub->connections; connection != nullptr;
          connection = connection->next) {
         if (connection->state < TCP_LINGERING) {
             hub->protocol->drain(connection);

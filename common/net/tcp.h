@@ -23,16 +23,16 @@ struct tcp_hub;
 struct tcp_protocol {
     /* The connection is established. */
     void (*on_open)(struct tcp_connection *);
-    /* Consumes all received bytes. Returns a protocol error, or NULL. */
+    /* Consumes all received bytes. Returns a protocol error, or nullptr. */
     const char *(*read)(struct tcp_connection *, const char *bytes, size_t length);
     /* Appends pending output, up to about TCP_OUTPUT_SIZE bytes. */
     void (*collect)(struct tcp_connection *, struct buffer *output);
-    /* The connection has failed or ended. `why` is NULL after tcp_close. */
+    /* The connection has failed or ended. `why` is nullptr after tcp_close. */
     void (*on_lost)(struct tcp_connection *, const char *why);
     /* The hub is closing. Ends the connection at once, or after its current requests. */
     void (*drain)(struct tcp_connection *);
 
-    /* The following callbacks may be NULL. */
+    /* The following callbacks may be nullptr. */
 
     /* The hub has written as much output as it can in this turn. */
     void (*after_flush)(struct tcp_connection *);

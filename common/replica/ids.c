@@ -6,7 +6,7 @@ uint32_t ids_digest(const struct message *command)
 {
     bool has_value = command_traits(command->command_type).has_value;
 
-    return command_digest(command->key, has_value ? command->value : (struct text){0});
+    return command_digest(command->key, has_value ? command->value : (struct text){});
 }
 
 bool ids_is_reused(const struct recent *table, const struct message *command)
@@ -18,7 +18,7 @@ bool ids_is_reused(const struct recent *table, const struct message *command)
 
 struct uuid ids_key(const struct recent *table, const struct message *command)
 {
-    struct uuid key = {0};
+    struct uuid key = {};
     uint8_t bytes[16];
 
     if (!ids_is_reused(table, command)) {

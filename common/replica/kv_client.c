@@ -73,7 +73,7 @@ bool kv_client_reply(struct buffer *out, struct text reply, struct json_object *
     }
     buffer_add_char(out, '\n');
     const struct json_member *status = json_object_get(object, "status");
-    return status != NULL && status->kind == JSON_STRING && text_is(status->text, "ok");
+    return status != nullptr && status->kind == JSON_STRING && text_is(status->text, "ok");
 }
 
 /* ---- the client ---- */
@@ -121,15 +121,14 @@ static void leave(struct kv_client *client)
     client->leaving = true;
     command_prompt_close(&client->prompt);
     grpc_client_close(&client->rpc);
-    uv_close((uv_handle_t *)&client->retry, NULL);
+    uv_close((uv_handle_t *)&client->retry, nullptr);
     runtime_close(&client->runtime);
 }
 
-static void on_signal(struct runtime *runtime, const char *name)
+static void on_signal(struct runtime *runtime, const char *)
 {
     struct kv_client *client = container_of(runtime, struct kv_client, runtime);
 
-    (void)name;
     client->prompt.failed |= command_prompt_waits(&client->prompt);
     leave(client);
 }
@@ -154,7 +153,7 @@ static bool add_line(struct kv_client *client, const char *label, const char *na
 {
     const struct json_member *member = json_object_value(&client->object, name);
 
-    if (member == NULL || member->text.length == 0) {
+    if (member == nullptr || member->text.length == 0) {
         return false;
     }
     char *text = memory_copy_text(member->text.bytes, member->text.length);
@@ -200,7 +199,7 @@ static bool read_leader(struct kv_client *client, struct target *leader)
 
     text_copy(address, sizeof address, json_object_text(&client->object, "leader_address"));
     text_make_printable(address);
-    return target_read(leader, address, NULL) == 0;
+    return target_read(leader, address, nullptr) == 0;
 }
 
 /* A leader that listens only on loopback has the address localhost. That leads elsewhere if this client has
@@ -220,7 +219,7 @@ static const char *address_for_user(const struct target *leader, const struct ta
     if (!target_is_local(asked)) {
         return leader->authority;
     }
-    if (getaddrinfo(leader->host, NULL, NULL, &addresses) != 0) {
+    if (getaddrinfo(leader->host, nullptr, nullptr, &addresses) != 0) {
         return string_format(room, "localhost:%u", (unsigned)leader->port);
     }
     freeaddrinfo(addresses);
@@ -235,7 +234,7 @@ static bool add_way_to_leader(struct kv_client *client)
     char room[SHORT_STRING_MAX];
     struct target leader;
 
-    if (config_text(GROUP_FOLDER_VARIABLE, NULL) != NULL) {
+    if (config_text(GROUP_FOLDER_VARIABLE, nullptr) != nullptr) {
         const char *compose = config_text("LAB_COMPOSE", "docker compose");
         return add_line(client, STRING_OF("%s\n  %s run --rm prompt ", refusal, compose), "leader", false);
     }
@@ -257,7 +256,7 @@ static bool add_way_to_leader(struct kv_client *client)
 /* Replaces the JSON line in `output` by lines for a person. */
 static void make_readable(struct kv_client *client, bool ok)
 {
-    if (json_object_read(&client->object, buffer_text(&client->output), NULL) != 0) {
+    if (json_object_read(&client->object, buffer_text(&client->output), nullptr) != 0) {
         return;
     }
     buffer_clear(&client->output);
@@ -312,14 +311,14 @@ static void log_invoke(struct kv_client *client, const struct command *command)
 /* `status` is "ok", "error" or "unknown". With "ok", `object` is the reply. */
 static void log_complete(struct kv_client *client, const char *status)
 {
-    const struct json_member *value = NULL;
+    const struct json_member *value = nullptr;
 
     if (client->type == COMMAND_GET && strcmp(status, "ok") == 0) {
         value = json_object_value(&client->object, "local_value");
     }
     if (begin_event(client, "complete")) {
         log_string(&client->log, "status", status);
-        if (value != NULL && !text_has_control(value->text)) {
+        if (value != nullptr && !text_has_control(value->text)) {
             log_json(&client->log, "value", value->text);
         }
         log_end(&client->log);
@@ -383,7 +382,7 @@ static void record_failure(struct kv_client *client, int status, struct text rep
     char sentence[201];
 
     error_set(&client->last_failure, ERROR_NETWORK, "%s", grpc_status_name(status));
-    if (client->call.error != NULL) {
+    if (client->call.error != nullptr) {
         error_because_of(&client->last_failure, client->call.error);
     } else {
         text_copy(sentence, sizeof sentence, reply);
@@ -475,7 +474,7 @@ static int read_arguments(struct kv_client *client, int argc, char **argv)
 {
     int first = argc > 1 && strcmp(argv[1], "client") == 0 ? 2 : 1;
 
-    client->target = config_text("TARGET", NULL);
+    client->target = config_text("TARGET", nullptr);
     client->json = !isatty(STDOUT_FILENO);
     client->timeout_ms = COMMAND_TIMEOUT_MS;
     for (int i = first; i < argc; i++) {
@@ -500,7 +499,7 @@ static int read_arguments(struct kv_client *client, int argc, char **argv)
             return program_refuse_argument(client->program, argv[i], "--target --timeout");
         }
     }
-    if (client->target == NULL) {
+    if (client->target == nullptr) {
         return refuse(client->program, _("no server given: use --target HOST:PORT, or set TARGET"));
     }
     return KEEP_RUNNING;
@@ -511,7 +510,7 @@ static int open_all(struct kv_client *client, struct error *error)
     const struct log_options log_options = {.node = "client",
                                             .level = LOG_INFO,
                                             .screen = -1,
-                                            .file = config_text("PROMPT_LOG_FILE", NULL)};
+                                            .file = config_text("PROMPT_LOG_FILE", nullptr)};
     uv_loop_t *loop = &client->runtime.loop;
 
     client->runtime.on_signal = on_signal;
@@ -521,7 +520,7 @@ static int open_all(struct kv_client *client, struct error *error)
              client->wait ? _("%s to apply the command")
                           : _("%s to answer (are the node and its broker running?)"),
              client->target);
-    client->prompt.waits_for = client->json ? NULL : client->waits_for;
+    client->prompt.waits_for = client->json ? nullptr : client->waits_for;
     client->prompt.on_command = on_command;
     client->prompt.on_refused = on_refused;
     client->prompt.on_leave = on_leave;

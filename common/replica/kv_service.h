@@ -41,16 +41,16 @@ struct kv_reply {
     struct text local_value, snapshot; /* JSON text; optional */
     int64_t seq;                       /* left out if it is MESSAGE_NO_SEQ */
     int64_t epoch;                     /* left out if it is MESSAGE_NO_EPOCH */
-    const char *leader;                /* may be NULL */
-    const char *leader_address;        /* may be NULL */
-    const char *warning;               /* a caveat that comes with an "ok"; usually NULL */
+    const char *leader;                /* may be nullptr */
+    const char *leader_address;        /* may be nullptr */
+    const char *warning;               /* a caveat that comes with an "ok"; usually nullptr */
 };
 
 /* Programs compare these sentences of a reply, so they never change. kv_client.c words them for people. */
 #define KV_APPLIED_ALREADY   "applied here already"
 #define KV_SENT_TO_SEQUENCER "sent to the sequencer"
 
-/* Replies without a sequence number. `warning` may be NULL. */
+/* Replies without a sequence number. `warning` may be nullptr. */
 struct kv_reply kv_ok(const char *message, const char *warning);
 struct kv_reply kv_error(const char *message);
 
@@ -74,7 +74,7 @@ struct kv_service {
     uint8_t random[KV_SERVICE_UUIDS][16];
     size_t random_left;
 
-    const char *refusal; /* unless it is NULL, each valid request gets this error; not owned */
+    const char *refusal; /* unless it is nullptr, each valid request gets this error; not owned */
 
     /* Called with the command of each valid request; take a reference to keep it. Answer the call exactly
      * once, now or later, with kv_call_reply or grpc_call_fail. */

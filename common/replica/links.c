@@ -37,7 +37,7 @@ int links_queue(char out[LINKS_NAME_MAX], const char *node_id, const char *endin
 static int read_names(struct links *links, const char *id, struct error *error)
 {
     const struct links_group *group = &links->group;
-    bool recovers = group->control != NULL;
+    bool recovers = group->control != nullptr;
 
     snprintf(links->name_conflict, sizeof links->name_conflict,
              N_("another process already uses the name %s: stop it, or set another NODE_ID. If it is another "
@@ -103,7 +103,7 @@ void links_close(struct links *links)
         return;
     }
     links->closing = true;
-    if (links->on_closing != NULL) {
+    if (links->on_closing != nullptr) {
         links->on_closing(links);
     }
     amqp_link_close(&links->consumer);
@@ -137,16 +137,15 @@ void links_make_ready(struct links *links)
     announce_when_ready(links);
 }
 
-static void on_publisher_state(struct amqp_link *link, const struct amqp_connection_state *state)
+static void on_publisher_state(struct amqp_link *link, const struct amqp_connection_state *)
 {
-    (void)state;
     announce_when_ready(container_of(link, struct links, publisher));
 }
 
 /* Says once how to start a broker, if none listens when this process starts. Compose starts its own. */
 static void suggest_broker(struct links *links, const struct amqp_connection_state *state)
 {
-    bool is_in_compose = links->log->options.group != NULL;
+    bool is_in_compose = links->log->options.group != nullptr;
 
     if (!state->is_refused || is_in_compose || links->ready || links->has_suggested_broker) {
         return;
@@ -174,7 +173,7 @@ static void on_consumer_state(struct amqp_link *link, const struct amqp_connecti
     if (state->connected && state->queue_made) {
         log_say(links->log, LOG_INFO, "connect", "the queue is new: it lacks earlier commands");
     }
-    links->is_name_taken = state->held_lock != NULL && strcmp(state->held_lock, links->lock) == 0;
+    links->is_name_taken = state->held_lock != nullptr && strcmp(state->held_lock, links->lock) == 0;
     suggest_broker(links, state);
     announce_when_ready(links);
     links->on_state(links, state);
@@ -214,24 +213,24 @@ static struct message *decode_command(const struct links *links, struct text bod
 {
     struct message *message = message_decode(body, MESSAGE_STREAM_MAX, error);
 
-    if (message != NULL && message->command_type == COMMAND_RULE && links->group.control != NULL) {
+    if (message != nullptr && message->command_type == COMMAND_RULE && links->group.control != nullptr) {
         error_set(error, ERROR_FIELD_VALUE, "only parts 1 and 2 accept the command_type RULE");
         message_unref(message);
-        return NULL;
+        return nullptr;
     }
-    if (message == NULL || !ordered) {
+    if (message == nullptr || !ordered) {
         return message;
     }
     if (message->seq < 1) {
         error_set(error, message->seq == MESSAGE_NO_SEQ ? ERROR_FIELD_MISSING : ERROR_FIELD_VALUE,
                   "seq is missing or 0: commands are numbered from 1");
         message_unref(message);
-        return NULL;
+        return nullptr;
     }
     if (message->seq > SEQ_MAX) {
         error_set(error, ERROR_FIELD_VALUE, "seq is too large: the numbers after it could overflow");
         message_unref(message);
-        return NULL;
+        return nullptr;
     }
     return message;
 }
@@ -242,9 +241,9 @@ struct message *links_decode(struct links *links, const struct amqp_delivery *de
     bool is_note = text_is(delivery->queue, links->control_queue);
     char queue[LINKS_NAME_MAX];
     struct error error;
-    struct message *message = is_note ? NULL : decode_command(links, delivery->body, ordered, &error);
+    struct message *message = is_note ? nullptr : decode_command(links, delivery->body, ordered, &error);
 
-    if (message != NULL) {
+    if (message != nullptr) {
         return message;
     }
     if (!is_note || recovery_receive(&links->recovery, delivery, &error) != 0) {
@@ -254,5 +253,5 @@ struct message *links_decode(struct links *links, const struct amqp_delivery *de
     if (!delivery->looked_at) {
         amqp_link_ack(&links->consumer, delivery->connection, delivery->tag);
     }
-    return NULL;
+    return nullptr;
 }

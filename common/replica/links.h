@@ -15,8 +15,8 @@ struct links_group {
     const char *exchange; /* the exchange for commands */
     const char *variable; /* the variable that overrides `exchange` */
     const char *queue;    /* appended to a node's name to name its queue */
-    const char *control;  /* the exchange for recovery, or NULL */
-    const char *sender;   /* the process that sends all commands, or NULL if each node does */
+    const char *control;  /* the exchange for recovery, or nullptr */
+    const char *sender;   /* the process that sends all commands, or nullptr if each node does */
 };
 
 /* The owner sets `group`, the callbacks below, and those that receive from `consumer`, `faults` and
@@ -46,7 +46,7 @@ struct links {
 
     void (*on_ready)(struct links *); /* all links are connected, for the first time */
     void (*on_state)(struct links *, const struct amqp_connection_state *); /* of the consumer */
-    void (*on_closing)(struct links *);                                     /* may be NULL */
+    void (*on_closing)(struct links *);                                     /* may be nullptr */
     void (*on_closed)(struct links *);
 };
 
@@ -69,8 +69,9 @@ struct amqp_link *links_sender(struct links *links);
 /* Clears `not_ready_yet`. */
 void links_make_ready(struct links *links);
 
-/* Returns the command in a delivery, or NULL. With `ordered`, the command must have a sequence number. This
- * function handles and acknowledges notes and invalid input itself; `from` names the queue in the log. */
+/* Returns the command in a delivery, or nullptr. With `ordered`, the command must have a sequence number.
+ * This function handles and acknowledges notes and invalid input itself; `from` names the queue in the log.
+ */
 struct message *links_decode(struct links *links, const struct amqp_delivery *delivery, bool ordered,
                              struct text from);
 

@@ -14,7 +14,7 @@ static int read_members(struct replica *replica, struct error *error)
     if (config_members("MEMBERS", id, replica->members, &replica->member_count, error) != 0) {
         return error->code;
     }
-    for (size_t i = 0; i < replica->member_count && group->control == NULL; i++) {
+    for (size_t i = 0; i < replica->member_count && group->control == nullptr; i++) {
         char name[sizeof replica->shell.id];
         text_copy(name, sizeof name, replica->members[i]);
         if (links_queue(replica->member_queues[i], name, group->queue, error) != 0) {
@@ -53,14 +53,14 @@ static void on_state(struct links *links, const struct amqp_connection_state *st
     struct replica *replica = container_of(links, struct replica, links);
 
     /* This node would acknowledge writes that it never gets. */
-    replica->service.refusal = state->is_queue_taken ? replica->queue_conflict : NULL;
+    replica->service.refusal = state->is_queue_taken ? replica->queue_conflict : nullptr;
     if (state->is_queue_taken) {
         text_copy(replica->queue_conflict, sizeof replica->queue_conflict, text_of(state->reason));
     }
-    if (state->own_host != NULL) {
+    if (state->own_host != nullptr) {
         kv_service_set_host(&replica->service, state->own_host);
     }
-    if (state->connected && replica->on_connected != NULL) {
+    if (state->connected && replica->on_connected != nullptr) {
         replica->on_connected(replica, state->queue_made);
     }
 }
@@ -98,7 +98,7 @@ static void on_closed(struct links *links)
 {
     struct replica *replica = container_of(links, struct replica, links);
 
-    if (replica->on_closed != NULL) {
+    if (replica->on_closed != nullptr) {
         replica->on_closed(replica);
     }
     shell_close(&replica->shell, replica->store.ordem_local, kv_store_count(&replica->store));

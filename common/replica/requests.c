@@ -29,7 +29,7 @@ struct request *requests_add(struct requests *requests, struct grpc_call *call, 
         error_set(&error, ERROR_FULL, "%zu commands are already waiting for the broker: try again later",
                   requests->count);
         requests_answer_call(requests, call, message, kv_error(error.text));
-        return NULL;
+        return nullptr;
     }
     struct request *request = memory_new_zeroed(1, sizeof *request);
     request->publish.on_done = on_publish_done;
@@ -53,7 +53,7 @@ struct request *requests_find(const struct requests *requests, const struct mess
     struct request *request;
 
     if (message->command_type == COMMAND_RULE) {
-        return NULL; /* it has no id */
+        return nullptr; /* it has no id */
     }
     HASH_FIND(hh, requests->by_uuid, message->message_uuid.bytes, message->message_uuid.length, request);
     return request;
@@ -63,13 +63,13 @@ struct request *requests_find_same(const struct requests *requests, const struct
 {
     struct request *request = requests_find(requests, message);
 
-    if (request == NULL) {
-        return NULL;
+    if (request == nullptr) {
+        return nullptr;
     }
     /* A rule may change the value of the request's own message. */
     bool is_own = text_equal(request->message->timestamp, message->timestamp) &&
                   text_equal(request->message->sender_id, message->sender_id);
-    return is_own || ids_digest(request->message) == ids_digest(message) ? request : NULL;
+    return is_own || ids_digest(request->message) == ids_digest(message) ? request : nullptr;
 }
 
 void request_keep_local(struct request *request)
@@ -94,7 +94,7 @@ void request_defer_read(struct request *request)
 
 void request_take_over(struct request *request, struct grpc_call *call, bool wait)
 {
-    if (request->call != NULL) {
+    if (request->call != nullptr) {
         grpc_call_fail(request->call, GRPC_CANCELLED, "the command was sent again");
     }
     request->call = call;
@@ -124,7 +124,7 @@ static void end_request(struct request *request)
 /* Frees the request if it is confirmed and answered. */
 static void request_settle(struct request *request)
 {
-    if (!request->needs_confirm && request->call == NULL) {
+    if (!request->needs_confirm && request->call == nullptr) {
         end_request(request);
     }
 }
@@ -139,10 +139,10 @@ static bool reads_absence(const struct requests *requests, const struct message 
 void requests_answer_call(struct requests *requests, struct grpc_call *call, const struct message *message,
                           struct kv_reply reply)
 {
-    struct buffer snapshot = {0};
+    struct buffer snapshot = {};
     struct error why;
 
-    if (reply.ok && requests->lacks_commands != NULL && reads_absence(requests, message) &&
+    if (reply.ok && requests->lacks_commands != nullptr && reads_absence(requests, message) &&
         requests->lacks_commands(requests, &why)) {
         reply = kv_error(why.text);
     }
@@ -158,18 +158,18 @@ void requests_answer_call(struct requests *requests, struct grpc_call *call, con
 
 void request_reply(struct request *request, struct kv_reply reply)
 {
-    if (request->call != NULL) {
+    if (request->call != nullptr) {
         requests_answer_call(request->requests, request->call, request->message, reply);
-        request->call = NULL;
+        request->call = nullptr;
     }
     request_settle(request);
 }
 
 static void fail_call(struct request *request, enum grpc_status status, const char *sentence)
 {
-    if (request->call != NULL) {
+    if (request->call != nullptr) {
         grpc_call_fail(request->call, status, sentence);
-        request->call = NULL;
+        request->call = nullptr;
     }
 }
 
@@ -192,7 +192,7 @@ void request_confirm(struct request *request, int code, const char *message, con
 
 void requests_answer_reads(struct requests *requests, uint64_t now_ms, struct kv_reply reply)
 {
-    for (struct request *request = requests->oldest, *next; request != NULL; request = next) {
+    for (struct request *request = requests->oldest, *next; request != nullptr; request = next) {
         next = request->next; /* an answer may end the request */
         if (request->read_by_ms != 0 && now_ms >= request->read_by_ms) {
             request_reply(request, reply);
@@ -205,7 +205,7 @@ void requests_fail_calls(struct requests *requests, uint64_t now_ms, enum grpc_s
 {
     struct request *request = requests->oldest;
 
-    while (request != NULL && request->answer_by_ms <= now_ms) {
+    while (request != nullptr && request->answer_by_ms <= now_ms) {
         struct request *next = request->next;
         fail_call(request, status, sentence);
         request_settle(request);

@@ -15,7 +15,7 @@ struct request {
     struct amqp_publish publish;
     struct requests *requests;
     struct message *message; /* holds a reference */
-    struct grpc_call *call;  /* NULL once the client has its answer */
+    struct grpc_call *call;  /* nullptr once the client has its answer */
     int64_t seq, epoch;      /* set once the command is numbered */
     bool wait;               /* reply after the delivery */
     bool published;          /* the command was passed to the link */
@@ -36,17 +36,18 @@ struct requests {
     /* The broker has answered a request's publish. `code` is that of amqp_publish.on_done. */
     void (*on_confirmed)(struct request *, int code);
 
-    /* Returns true if the store is known to lack commands, and explains that. May be NULL. */
+    /* Returns true if the store is known to lack commands, and explains that. May be nullptr. */
     bool (*lacks_commands)(struct requests *, struct error *why);
 };
 
-/* Returns the pending request with a command's id, or NULL. */
+/* Returns the pending request with a command's id, or nullptr. */
 struct request *requests_find(const struct requests *requests, const struct message *message);
 
-/* The same, but NULL if that request is for another command, which reuses the id. */
+/* The same, but nullptr if that request is for another command, which reuses the id. */
 struct request *requests_find_same(const struct requests *requests, const struct message *message);
 
-/* Creates the request for a new command. If too many are pending, answers with an error and returns NULL. */
+/* Creates the request for a new command. If too many are pending, answers with an error and returns nullptr.
+ */
 struct request *requests_add(struct requests *requests, struct grpc_call *call, struct message *message,
                              bool wait);
 
@@ -72,7 +73,7 @@ void requests_answer_call(struct requests *requests, struct grpc_call *call, con
 void request_reply(struct request *request, struct kv_reply reply);
 
 /* Handles the broker's confirm in parts 2 and 3: answers "ok", unless the client waits for the delivery.
- * `warning` may be NULL. */
+ * `warning` may be nullptr. */
 void request_confirm(struct request *request, int code, const char *message, const char *warning);
 
 /* Answers the deferred reads whose time has passed at `now_ms`. */

@@ -29,7 +29,7 @@ static void on_signal(struct runtime *runtime, const char *name)
     event_leaving(&shell->log, name);
     shell->leaving = true;
     shell->leave_by_ms = clock_monotonic_ms() + LEAVE_MS;
-    if (shell->on_leave != NULL) {
+    if (shell->on_leave != nullptr) {
         shell->on_leave(shell);
     }
 }
@@ -37,7 +37,7 @@ static void on_signal(struct runtime *runtime, const char *name)
 /* A sequencer serves no clients, and does not know the port of a node. */
 static void answer_typed_line(const struct shell *shell)
 {
-    const char *address = shell->address != NULL ? shell->address : "HOST:PORT";
+    const char *address = shell->address != nullptr ? shell->address : "HOST:PORT";
 
     stray_input_answer(STRING_OF("client --target %s", address));
 }
@@ -49,7 +49,7 @@ static void on_tick(struct runtime *runtime, uint64_t now_ms)
     event_discard_summary(&shell->log, &shell->links->discards, now_ms, false);
     shell->on_tick(shell, now_ms);
     answer_typed_line(shell);
-    bool is_busy = shell->is_busy != NULL && shell->is_busy(shell);
+    bool is_busy = shell->is_busy != nullptr && shell->is_busy(shell);
     if (shell->leaving && (!is_busy || now_ms >= shell->leave_by_ms)) {
         links_close(shell->links);
     }
@@ -71,7 +71,7 @@ void shell_close(struct shell *shell, uint64_t ordem_local, size_t keys)
 
 static int read_settings(struct shell *shell, struct log_options *log_options, struct error *error)
 {
-    if (shell->default_id != NULL && config_text("NODE_ID", NULL) == NULL) {
+    if (shell->default_id != nullptr && config_text("NODE_ID", nullptr) == nullptr) {
         snprintf(shell->id, sizeof shell->id, "%s", shell->default_id);
     } else if (config_node_id("NODE_ID", shell->id, error) != 0) {
         return error->code;
@@ -91,7 +91,7 @@ static int open_all(struct shell *shell, struct error *error)
         return error->code;
     }
     event_start(&shell->log, shell->part, shell->role);
-    if (config_text("AMQP_URL", NULL) == NULL) {
+    if (config_text("AMQP_URL", nullptr) == nullptr) {
         log_say(&shell->log, LOG_INFO, "connect", "AMQP_URL is not set: using %s as guest", DEFAULT_BROKER);
     }
     shell->runtime.on_signal = on_signal;
@@ -110,7 +110,7 @@ static bool wants_usage(int argc)
     static const char *const settings[] = {"NODE_ID", "ROLE", "AMQP_URL", "RPC_PORT"};
 
     for (size_t i = 0; i < COUNT_OF(settings); i++) {
-        if (config_text(settings[i], NULL) != NULL) {
+        if (config_text(settings[i], nullptr) != nullptr) {
             return false;
         }
     }
@@ -161,7 +161,7 @@ static int run(struct shell *shell)
 static bool has_role(const struct shell *shell, const char *role)
 {
     return strcmp(role, shell->role) == 0 ||
-           (shell->other_role != NULL && strcmp(role, shell->other_role) == 0);
+           (shell->other_role != nullptr && strcmp(role, shell->other_role) == 0);
 }
 
 /* If the part has no role "node", the argument "node" means the role in ROLE. */

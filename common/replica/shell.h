@@ -16,10 +16,10 @@ struct shell {
     /* The owner sets these, and the callbacks. */
     const char *part;       /* "parte2" */
     const char *role;       /* the default, until shell_main has read the arguments */
-    const char *other_role; /* may be NULL */
+    const char *other_role; /* may be nullptr */
     const struct shell_help *help;
-    const char *default_id; /* used if NODE_ID is unset; NULL: a random name */
-    const char *address;    /* where this process serves clients, or NULL; not owned */
+    const char *default_id; /* used if NODE_ID is unset; nullptr: a random name */
+    const char *address;    /* where this process serves clients, or nullptr; not owned */
     struct links *links;    /* the shell initialises, closes and frees them */
 
     char id[CONFIG_NODE_ID_MAX + 1];
@@ -31,8 +31,8 @@ struct shell {
 
     int (*on_start)(struct shell *, struct error *); /* opens the links, once the settings are read */
     void (*on_tick)(struct shell *, uint64_t now_ms);
-    void (*on_leave)(struct shell *); /* a signal has asked the process to stop; may be NULL */
-    bool (*is_busy)(struct shell *);  /* true keeps the links open for a while after that; may be NULL */
+    void (*on_leave)(struct shell *); /* a signal has asked the process to stop; may be nullptr */
+    bool (*is_busy)(struct shell *);  /* true keeps the links open for a while after that; may be nullptr */
     void (*on_stop)(struct shell *);  /* frees the owner's state, after the loop has ended */
 };
 
@@ -51,6 +51,6 @@ void shell_warn_of_reused_seq(struct shell *shell, int64_t seq);
 void shell_close(struct shell *shell, uint64_t ordem_local, size_t keys);
 
 /* Logs a fatal error and exits with status 1. */
-void shell_die(struct shell *shell, const struct error *error) __attribute__((noreturn));
+[[noreturn]] void shell_die(struct shell *shell, const struct error *error);
 
 #endif

@@ -2,7 +2,6 @@
 #ifndef ORDEM_STORE_SUMMARY_H
 #define ORDEM_STORE_SUMMARY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SUMMARY_UNKNOWN (-1)

@@ -4,7 +4,6 @@
 
 #include "common/base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CLOCK_EPOCH_LENGTH 31 /* at most */

@@ -22,7 +22,7 @@ static bool take_digits(struct text *text, size_t least, size_t most, int64_t *n
 
 static bool take_one_of(struct text *text, const char *characters)
 {
-    if (text->length == 0 || strchr(characters, text->bytes[0]) == NULL || text->bytes[0] == '\0') {
+    if (text->length == 0 || strchr(characters, text->bytes[0]) == nullptr || text->bytes[0] == '\0') {
         return false;
     }
     text->bytes++;
@@ -90,7 +90,7 @@ static bool read_calendar(struct text text, int64_t *wall_us)
     int64_t fraction = 0;
     int64_t east_us;
 
-    if (text.length > 4 && strchr("-/", text.bytes[4]) != NULL && !take_date(&text, &midnight)) {
+    if (text.length > 4 && strchr("-/", text.bytes[4]) != nullptr && !take_date(&text, &midnight)) {
         return false;
     }
     if (!take_digits(&text, 1, 2, &hour) || !take_one_of(&text, ":") || !take_digits(&text, 2, 2, &minute)) {

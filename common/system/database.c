@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -63,10 +62,10 @@ int database_open(struct database *database, const char *folder, const char *fil
         sqlite3_file_control(database->sqlite, "main", SQLITE_FCNTL_CHUNK_SIZE, &chunk);
     }
     if (status == SQLITE_OK) {
-        status = sqlite3_exec(database->sqlite, settings, NULL, NULL, NULL);
+        status = sqlite3_exec(database->sqlite, settings, nullptr, nullptr, nullptr);
     }
     if (status == SQLITE_OK) {
-        status = sqlite3_exec(database->sqlite, schema, NULL, NULL, NULL);
+        status = sqlite3_exec(database->sqlite, schema, nullptr, nullptr, nullptr);
     }
     if ((status == SQLITE_BUSY || status == SQLITE_IOERR) && lacks_locks(path)) {
         return error_set(error, ERROR_FILE,
@@ -93,7 +92,7 @@ static int database_refuse(const struct database *database, const char *doing, s
 
 int database_run(struct database *database, const char *sql, const char *doing, struct error *error)
 {
-    if (sqlite3_exec(database->sqlite, sql, NULL, NULL, NULL) == SQLITE_OK) {
+    if (sqlite3_exec(database->sqlite, sql, nullptr, nullptr, nullptr) == SQLITE_OK) {
         return 0;
     }
     return database_refuse(database, doing, error);
@@ -102,7 +101,7 @@ int database_run(struct database *database, const char *sql, const char *doing, 
 int database_prepare(struct database *database, const char *sql, struct sqlite3_stmt **statement,
                      struct error *error)
 {
-    if (sqlite3_prepare_v2(database->sqlite, sql, -1, statement, NULL) == SQLITE_OK) {
+    if (sqlite3_prepare_v2(database->sqlite, sql, -1, statement, nullptr) == SQLITE_OK) {
         return 0;
     }
     return database_refuse(database, N_("preparing a statement"), error);
@@ -125,7 +124,7 @@ int database_each(struct database *database, const char *sql,
                   int (*take)(void *owner, struct sqlite3_stmt *row, struct error *error), void *owner,
                   struct error *error)
 {
-    sqlite3_stmt *row = NULL;
+    sqlite3_stmt *row = nullptr;
     int code = database_prepare(database, sql, &row, error);
     int status = SQLITE_DONE;
 
@@ -142,13 +141,13 @@ int database_each(struct database *database, const char *sql,
 struct text database_text(struct sqlite3_stmt *row, int column)
 {
     const char *bytes = (const char *)sqlite3_column_text(row, column);
-    return (struct text){bytes != NULL ? bytes : "", (size_t)sqlite3_column_bytes(row, column)};
+    return (struct text){bytes != nullptr ? bytes : "", (size_t)sqlite3_column_bytes(row, column)};
 }
 
 void database_roll_back(struct database *database)
 {
     if (!sqlite3_get_autocommit(database->sqlite)) {
-        sqlite3_exec(database->sqlite, "ROLLBACK", NULL, NULL, NULL);
+        sqlite3_exec(database->sqlite, "ROLLBACK", nullptr, nullptr, nullptr);
     }
 }
 
@@ -156,9 +155,10 @@ void database_close(struct database *database)
 {
     sqlite3_stmt *statement;
 
-    while (database->sqlite != NULL && (statement = sqlite3_next_stmt(database->sqlite, NULL)) != NULL) {
+    while (database->sqlite != nullptr &&
+           (statement = sqlite3_next_stmt(database->sqlite, nullptr)) != nullptr) {
         sqlite3_finalize(statement);
     }
     sqlite3_close(database->sqlite);
-    database->sqlite = NULL;
+    database->sqlite = nullptr;
 }

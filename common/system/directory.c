@@ -49,11 +49,8 @@ int directory_make_private(const char *path, const char *setting, struct error *
     return make_with_parents(path, 0700, setting, error);
 }
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)place;
     return remove(path);
 }
 
@@ -83,14 +80,14 @@ static bool copy_file(const char *from, const char *to, struct buffer *content)
 bool directory_copy(const char *from, const char *pattern, const char *to)
 {
     DIR *folder = opendir(from);
-    struct buffer content = {0};
+    struct buffer content = {};
     const struct dirent *entry;
 
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return false;
     }
-    bool is_copied = directory_make(to, "", NULL) == 0;
-    while (is_copied && (entry = readdir(folder)) != NULL) {
+    bool is_copied = directory_make(to, "", nullptr) == 0;
+    while (is_copied && (entry = readdir(folder)) != nullptr) {
         const char *name = entry->d_name;
         if (fnmatch(pattern, name, FNM_PERIOD) == 0) {
             is_copied = copy_file(PATH_OF("%s/%s", from, name), PATH_OF("%s/%s", to, name), &content);

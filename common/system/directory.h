@@ -4,8 +4,6 @@
 
 #include "common/base/error.h"
 
-#include <stdbool.h>
-
 struct log;
 
 /* As mkdir -p. ERROR_FILE names the folder and the `setting` that selects it. */

@@ -1,7 +1,6 @@
 #include "common/system/path.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,7 +12,7 @@ char *path_format(char path[PATH_MAX], const char *format, ...)
     bool is_cut = vsnprintf(path, PATH_MAX, format, arguments) >= PATH_MAX;
     va_end(arguments);
     if (is_cut) {
-        for (char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash, '/')) {
+        for (char *slash = strchr(path, '/'); slash != nullptr; slash = strchr(slash, '/')) {
             *slash = '_';
         }
     }
@@ -24,14 +23,14 @@ const char *path_name(const char *path)
 {
     const char *slash = strrchr(path, '/');
 
-    return slash != NULL ? slash + 1 : path;
+    return slash != nullptr ? slash + 1 : path;
 }
 
 char *path_folder(char folder[PATH_MAX], const char *path)
 {
     const char *slash = strrchr(path, '/');
 
-    if (slash == NULL) {
+    if (slash == nullptr) {
         return path_format(folder, ".");
     }
     return path_format(folder, "%.*s", slash > path ? (int)(slash - path) : 1, path);
@@ -41,14 +40,14 @@ char *path_folder(char folder[PATH_MAX], const char *path)
 /* Both cmd and PowerShell know double quotes, and no file name on Windows contains one. */
 void argument_quote(const char *argument, struct buffer *out)
 {
-    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t'$`&;,|<>(){}#@^") == NULL;
+    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t'$`&;,|<>(){}#@^") == nullptr;
 
     buffer_add_format(out, is_plain ? "%s" : "\"%s\"", argument);
 }
 #else
 void argument_quote(const char *argument, struct buffer *out)
 {
-    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") == NULL;
+    bool is_plain = argument[0] != '\0' && strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") == nullptr;
     const char *quote = is_plain ? "" : "'";
 
     buffer_add_string(out, quote);

@@ -14,14 +14,14 @@
  *
  * A path that is too long is cut, and its slashes become "_". The result is one name that is too long for any
  * file system. So the call that uses it fails with ENAMETOOLONG, and never reaches another file. */
-#define PATH_OF(...) path_format((char[PATH_MAX]){0}, __VA_ARGS__)
+#define PATH_OF(...) path_format((char[PATH_MAX]){}, __VA_ARGS__)
 char *path_format(char path[PATH_MAX], const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* The part after the last slash; the whole path if it has none. */
 const char *path_name(const char *path);
 
 /* The part before the last slash; "." if the path has none. It lives until the end of the enclosing block. */
-#define FOLDER_OF(path) path_folder((char[PATH_MAX]){0}, path)
+#define FOLDER_OF(path) path_folder((char[PATH_MAX]){}, path)
 char *path_folder(char folder[PATH_MAX], const char *path);
 
 /* Appends one argument as a user must type it into a shell: in quotes, if it needs them. */

@@ -38,7 +38,7 @@ void program_start(void)
 
 bool program_path(char path[PATH_MAX])
 {
-    return realpath(PROGRAM_SELF, path) != NULL;
+    return realpath(PROGRAM_SELF, path) != nullptr;
 }
 
 const char *program_command(void)
@@ -46,7 +46,7 @@ const char *program_command(void)
     static struct buffer quoted;
 
     /* A name without a slash is in PATH, or is the whole command that starts a container. */
-    if (strchr(program_invocation_name, '/') == NULL) {
+    if (strchr(program_invocation_name, '/') == nullptr) {
         return program_invocation_name;
     }
     if (quoted.length == 0) {
@@ -106,7 +106,7 @@ bool program_may_handle(int signal)
 {
     struct sigaction inherited;
 
-    return signal == SIGINT || sigaction(signal, NULL, &inherited) != 0 || inherited.sa_handler != SIG_IGN;
+    return signal == SIGINT || sigaction(signal, nullptr, &inherited) != 0 || inherited.sa_handler != SIG_IGN;
 }
 
 void program_raise_file_limit(void)

@@ -3,7 +3,6 @@
 #define ORDEM_PROGRAM_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* Repairs closed standard streams, and selects the user's language. */
 void program_start(void);

@@ -31,7 +31,7 @@ void terminal_defer_suspend(bool is_deferred)
 
     sigemptyset(&signals);
     sigaddset(&signals, SIGTSTP);
-    pthread_sigmask(is_deferred ? SIG_BLOCK : SIG_UNBLOCK, &signals, NULL);
+    pthread_sigmask(is_deferred ? SIG_BLOCK : SIG_UNBLOCK, &signals, nullptr);
 }
 
 /* ---- modes ---- */
@@ -59,7 +59,7 @@ static void catch_suspend(void)
     const struct sigaction once = {.sa_handler = on_suspend,
                                    .sa_flags = (int)SA_RESETHAND | SA_NODEFER | SA_RESTART};
 
-    sigaction(SIGTSTP, &once, NULL);
+    sigaction(SIGTSTP, &once, nullptr);
 }
 
 void terminal_save_modes(void)
@@ -83,7 +83,7 @@ void terminal_set_echo(bool echoes)
 
 struct terminal_size terminal_size(int descriptor)
 {
-    struct winsize size = {0};
+    struct winsize size = {};
 
     (void)ioctl(descriptor, TIOCGWINSZ, &size);
     return (struct terminal_size){size.ws_col, size.ws_row};
@@ -96,5 +96,5 @@ bool terminal_has_escapes(int descriptor)
 
 bool terminal_has_colours(int descriptor)
 {
-    return terminal_has_escapes(descriptor) && config_text("NO_COLOR", NULL) == NULL;
+    return terminal_has_escapes(descriptor) && config_text("NO_COLOR", nullptr) == nullptr;
 }

@@ -2,8 +2,6 @@
 #ifndef ORDEM_TERMINAL_H
 #define ORDEM_TERMINAL_H
 
-#include <stdbool.h>
-
 /* False while this process is a background job. It must then neither read standard input nor change its
  * modes: the kernel would stop the process. No signal announces `fg`, so ask again from time to time. */
 bool terminal_is_ours(void);

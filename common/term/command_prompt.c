@@ -49,7 +49,7 @@ static void on_slow(uv_timer_t *timer)
 {
     struct command_prompt *commands = container_of(timer, struct command_prompt, slow);
 
-    if (commands->busy && commands->waits_for != NULL && isatty(STDOUT_FILENO)) {
+    if (commands->busy && commands->waits_for != nullptr && isatty(STDOUT_FILENO)) {
         prompt_answer(&commands->prompt, _("waiting for %s ...\n"), commands->waits_for);
     }
 }
@@ -144,8 +144,8 @@ int command_prompt_open(struct command_prompt *commands, uv_loop_t *loop, struct
 
 void command_prompt_close(struct command_prompt *commands)
 {
-    if (!commands->closed && commands->slow.loop != NULL) {
-        uv_close((uv_handle_t *)&commands->slow, NULL);
+    if (!commands->closed && commands->slow.loop != nullptr) {
+        uv_close((uv_handle_t *)&commands->slow, nullptr);
     }
     commands->closed = true;
     prompt_close(&commands->prompt);

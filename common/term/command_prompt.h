@@ -13,7 +13,7 @@
 struct command_prompt {
     struct prompt prompt;
     const char *help;      /* in the user's language */
-    const char *waits_for; /* shown at a terminal once a command has taken a second; may be NULL */
+    const char *waits_for; /* shown at a terminal once a command has taken a second; may be nullptr */
 
     void (*on_command)(struct command_prompt *, const struct command *); /* `busy` is already set */
     void (*on_refused)(struct command_prompt *, const char *sentence);   /* a line is invalid */

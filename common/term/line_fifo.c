@@ -10,14 +10,13 @@
 
 #define LINE_BYTES_MAX (1024 * 1024) /* a longer line is skipped */
 
-static void on_readable(uv_poll_t *handle, int status, int events)
+static void on_readable(uv_poll_t *handle, int status, int)
 {
     struct line_fifo *fifo = container_of(handle, struct line_fifo, readable);
     char block[4096];
     ssize_t length = read(fifo->descriptor, block, sizeof block);
 
     (void)status; /* the read reports an error, too */
-    (void)events;
     for (ssize_t i = 0; i < length && fifo->is_open; i++) {
         bool fits = fifo->line.length <= LINE_BYTES_MAX;
         if (block[i] == '\n') {
@@ -55,7 +54,7 @@ int line_fifo_open(struct line_fifo *fifo, uv_loop_t *loop, const char *path, st
 
 int line_fifo_send(const char *path, struct text line, struct error *error)
 {
-    struct buffer whole = {0}; /* one write, so that the lines of two senders do not mix */
+    struct buffer whole = {}; /* one write, so that the lines of two senders do not mix */
     int descriptor = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC); /* fails if the pipe has no reader */
 
     if (descriptor < 0) {

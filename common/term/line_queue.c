@@ -26,5 +26,5 @@ void line_queue_take(struct line_queue *queue, struct text *line)
 void line_queue_free(struct line_queue *queue)
 {
     buffer_free(&queue->lines);
-    *queue = (struct line_queue){0};
+    *queue = (struct line_queue){};
 }

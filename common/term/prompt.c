@@ -40,9 +40,8 @@ static struct {
     FILE *answers;
 } fifo;
 
-static void on_fifo_line(struct line_fifo *source, struct text line)
+static void on_fifo_line(struct line_fifo *, struct text line)
 {
-    (void)source;
     fifo.owner->has_fifo_line = true;
     prompt_pass_line(fifo.owner, line);
     fifo.owner->has_fifo_line = false;
@@ -58,7 +57,7 @@ static int open_fifo(struct prompt *prompt, uv_loop_t *loop, const char *path, s
         return ERROR_FILE;
     }
     fifo.answers = fopen(answers, "ae");
-    if (fifo.answers == NULL) {
+    if (fifo.answers == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", answers);
     }
     return 0;
@@ -67,10 +66,10 @@ static int open_fifo(struct prompt *prompt, uv_loop_t *loop, const char *path, s
 static void close_fifo(void)
 {
     line_fifo_close(&fifo.lines);
-    if (fifo.answers != NULL) {
+    if (fifo.answers != nullptr) {
         fclose(fifo.answers);
     }
-    fifo.answers = NULL;
+    fifo.answers = nullptr;
 }
 
 /* ---- the prompt ---- */
@@ -94,10 +93,10 @@ static enum prompt_source find_source(void)
 int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const char *name,
                 struct error *error)
 {
-    const char *fifo_path = config_text("PROMPT_FIFO", NULL);
+    const char *fifo_path = config_text("PROMPT_FIFO", nullptr);
     int status = 0;
 
-    if (fifo_path != NULL && open_fifo(prompt, loop, fifo_path, error) != 0) {
+    if (fifo_path != nullptr && open_fifo(prompt, loop, fifo_path, error) != 0) {
         return ERROR_FILE;
     }
     prompt->log = log;
@@ -118,7 +117,7 @@ void prompt_answer(struct prompt *prompt, const char *format, ...)
 {
     va_list arguments;
 
-    if (fifo.answers != NULL) {
+    if (fifo.answers != nullptr) {
         va_start(arguments, format);
         vfprintf(fifo.answers, format, arguments);
         va_end(arguments);

@@ -46,10 +46,10 @@ int prompt_open(struct prompt *prompt, uv_loop_t *loop, struct log *log, const c
 void prompt_answer(struct prompt *prompt, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Prints a line of advice on the current line, if a person has typed that at this terminal. A script gets
- * none. `advice` may be NULL. */
+ * none. `advice` may be nullptr. */
 static inline void prompt_advise(struct prompt *prompt, const char *advice)
 {
-    if (advice != NULL && prompt->source == PROMPT_TERMINAL && !prompt->has_fifo_line) {
+    if (advice != nullptr && prompt->source == PROMPT_TERMINAL && !prompt->has_fifo_line) {
         prompt_answer(prompt, "%s\n", advice);
     }
 }

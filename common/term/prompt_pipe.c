@@ -111,10 +111,9 @@ static void on_turn(uv_idle_t *handle)
     }
 }
 
-static void on_pipe_readable(uv_poll_t *handle, int status, int events)
+static void on_pipe_readable(uv_poll_t *handle, int status, int)
 {
     (void)status; /* the read reports an error, too */
-    (void)events;
     uv_poll_stop(handle);
     read_block();
     read_on();
@@ -154,9 +153,8 @@ void prompt_pipe_update(void)
     read_on();
 }
 
-static void on_script_closed(uv_handle_t *handle)
+static void on_script_closed(uv_handle_t *)
 {
-    (void)handle;
     buffer_free(&script.line);
 }
 
@@ -164,6 +162,6 @@ void prompt_pipe_close(void)
 {
     uv_close((uv_handle_t *)&script.turn, on_script_closed);
     if (owner->source == PROMPT_PIPE) {
-        uv_close((uv_handle_t *)&script.readable, NULL);
+        uv_close((uv_handle_t *)&script.readable, nullptr);
     }
 }

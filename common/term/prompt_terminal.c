@@ -44,7 +44,7 @@ static struct {
     bool is_taken;      /* this process is in the foreground, and has set the terminal's modes */
     bool has_ended;     /* on_end was called */
     bool is_unattended; /* the terminal is a container's log, and no user has attached to it yet */
-    EditLine *editor;   /* NULL for plain lines, and until the process first comes to the foreground */
+    EditLine *editor;   /* nullptr for plain lines, and until the process first comes to the foreground */
     History *history;
     struct buffer plain_line;
     char prompt[80];
@@ -91,13 +91,12 @@ static bool read_byte(char *byte)
 }
 
 /* libedit's read function. Returns the number of characters, 0 or 1. */
-static int read_character(EditLine *editor, wchar_t *character)
+static int read_character(EditLine *, wchar_t *character)
 {
-    mbstate_t state = {0};
+    mbstate_t state = {};
     size_t count = 0;
     char byte;
 
-    (void)editor;
     while (read_byte(&byte)) {
         size_t used = mbrtowc(character, &byte, 1, &state);
         count++;
@@ -143,7 +142,7 @@ static size_t screen_columns(void)
  * at the start of each row, where a carriage return would erase it. */
 static bool has_margin(void)
 {
-    return getpid() == 1 || owner->log->options.group != NULL;
+    return getpid() == 1 || owner->log->options.group != nullptr;
 }
 
 static bool has_terminal(void)
@@ -153,7 +152,7 @@ static bool has_terminal(void)
 
 static bool shows_prompt(void)
 {
-    return terminal.editor != NULL && !terminal.is_unattended && has_terminal();
+    return terminal.editor != nullptr && !terminal.is_unattended && has_terminal();
 }
 
 static void hide_prompt(void)
@@ -200,10 +199,8 @@ static void attend(void)
 }
 
 /* `docker attach` also sends SIGWINCH. */
-static void on_resized(uv_signal_t *handle, int number)
+static void on_resized(uv_signal_t *, int)
 {
-    (void)handle;
-    (void)number;
     attend();
     if (shows_prompt()) {
         el_resize(terminal.editor);
@@ -217,7 +214,7 @@ static void on_resized(uv_signal_t *handle, int number)
 /* Makes the line invalid again, so that its owner refuses it like the same bytes in a pipe. */
 static void restore_invalid_bytes(char *line)
 {
-    for (char *at = line; (at = strstr(at, REPLACEMENT_UTF8)) != NULL;) {
+    for (char *at = line; (at = strstr(at, REPLACEMENT_UTF8)) != nullptr;) {
         memset(at, 0xFF, strlen(REPLACEMENT_UTF8));
     }
 }
@@ -252,7 +249,7 @@ static void finish_line(const char *typed, int length)
 /* With plain lines, standard output does not lead to the user. */
 static void write_to_terminal(const char *text)
 {
-    int screen = terminal.editor != NULL ? dup(STDOUT_FILENO) : open("/dev/tty", O_WRONLY | O_CLOEXEC);
+    int screen = terminal.editor != nullptr ? dup(STDOUT_FILENO) : open("/dev/tty", O_WRONLY | O_CLOEXEC);
 
     if (screen >= 0) {
         dprintf(screen, "%s", text);
@@ -263,7 +260,7 @@ static void write_to_terminal(const char *text)
 /* Shows the question, and hides the answer. Under libedit, the kernel's echo is off anyway. */
 static void begin_secret(void)
 {
-    if (terminal.editor == NULL) {
+    if (terminal.editor == nullptr) {
         terminal_save_modes();
         terminal_set_echo(false);
     }
@@ -272,7 +269,7 @@ static void begin_secret(void)
 
 static void end_secret(void)
 {
-    if (terminal.editor == NULL && terminal.reads_secret && has_terminal()) {
+    if (terminal.editor == nullptr && terminal.reads_secret && has_terminal()) {
         terminal_set_echo(true);
     }
     terminal.reads_secret = false;
@@ -359,7 +356,7 @@ static bool read_key(void)
     int length = -1;
     const char *line = el_gets(terminal.editor, &length);
 
-    if (line == NULL || length <= 0) {
+    if (line == nullptr || length <= 0) {
         return !terminal.hung_up;
     }
     if (line[length - 1] == '\n' || line[length - 1] == '\r') {
@@ -374,7 +371,7 @@ static void finish_plain_line(void)
 {
     struct buffer line = terminal.plain_line; /* the owner may close the prompt meanwhile */
 
-    terminal.plain_line = (struct buffer){0};
+    terminal.plain_line = (struct buffer){};
     if (line.length > PLAIN_LINE_MAX) {
         prompt_refuse_long_line(owner, PLAIN_LINE_MAX);
     } else {
@@ -414,13 +411,11 @@ static bool read_typed(void)
     if (terminal.reads_secret) {
         return read_secret();
     }
-    return terminal.editor != NULL ? read_key() : read_plain_byte();
+    return terminal.editor != nullptr ? read_key() : read_plain_byte();
 }
 
-static void on_readable(uv_poll_t *handle, int status, int events)
+static void on_readable(uv_poll_t *, int status, int)
 {
-    (void)handle;
-    (void)events;
     if (!terminal_is_ours()) { /* the keys are for the shell */
         terminal.is_taken = false;
         prompt_terminal_update();
@@ -452,9 +447,8 @@ void prompt_terminal_update(void)
 
 /* ---- the editor ---- */
 
-static char *get_prompt(EditLine *editor)
+static char *get_prompt(EditLine *)
 {
-    (void)editor;
     return terminal.is_unattended ? "" : terminal.prompt;
 }
 
@@ -474,15 +468,15 @@ static void open_editor(void)
 
     terminal_save_modes();
     terminal.history = history_init();
-    terminal.editor = terminal.history != NULL ? el_init("ordem", stdin, stdout, stderr) : NULL;
-    if (terminal.editor == NULL) {
+    terminal.editor = terminal.history != nullptr ? el_init("ordem", stdin, stdout, stderr) : nullptr;
+    if (terminal.editor == nullptr) {
         return;
     }
     history(terminal.history, &event, H_SETSIZE, HISTORY_LINES);
     history(terminal.history, &event, H_SETUNIQUE, 1);
     el_set(terminal.editor, EL_PROMPT, get_prompt);
     el_set(terminal.editor, EL_EDITOR, "emacs");
-    el_set(terminal.editor, EL_BIND, "^I", "ed-insert", NULL); /* a tab is text, as in a pipe */
+    el_set(terminal.editor, EL_BIND, "^I", "ed-insert", nullptr); /* a tab is text, as in a pipe */
     el_set(terminal.editor, EL_HIST, history, terminal.history);
     el_set(terminal.editor, EL_GETCFN, read_character);
     el_set(terminal.editor, EL_UNBUFFERED, 1);
@@ -505,14 +499,14 @@ static void close_editor(void)
     el_set(terminal.editor, EL_UNBUFFERED, 0);
     el_end(terminal.editor);
     history_end(terminal.history);
-    terminal.editor = NULL;
+    terminal.editor = nullptr;
 }
 
 /* ---- sharing the terminal with the shell ---- */
 
 static void take_terminal(void)
 {
-    if (terminal.editor != NULL) {
+    if (terminal.editor != nullptr) {
         resume_editor();
     } else if (isatty(STDOUT_FILENO)) {
         open_editor();
@@ -535,10 +529,8 @@ static void follow_shell(void)
     prompt_terminal_update();
 }
 
-static void on_continued(uv_signal_t *handle, int number)
+static void on_continued(uv_signal_t *, int)
 {
-    (void)handle;
-    (void)number;
     terminal.is_taken = false;
     follow_shell();
 }
@@ -551,9 +543,8 @@ static bool is_output_closed(void)
     return poll(&output, 1, 0) == 1 && (output.revents & POLLERR) && !isatty(STDOUT_FILENO);
 }
 
-static void on_watch(uv_timer_t *timer)
+static void on_watch(uv_timer_t *)
 {
-    (void)timer;
     follow_shell();
     if (!terminal.has_ended && is_output_closed()) {
         fprintf(stderr, _("%s stops, because its output was closed.\n"), program_invocation_short_name);
@@ -591,19 +582,19 @@ int prompt_terminal_open(struct prompt *prompt, uv_loop_t *loop, const char *nam
 void prompt_terminal_close(void)
 {
     log_flush(owner->log);
-    owner->log->hide_prompt = owner->log->show_prompt = NULL;
+    owner->log->hide_prompt = owner->log->show_prompt = nullptr;
     hide_prompt();
     end_secret();
     forget_secret();
     explicit_bzero(terminal.first_secret, sizeof terminal.first_secret);
-    if (terminal.editor != NULL && terminal_is_ours()) {
+    if (terminal.editor != nullptr && terminal_is_ours()) {
         close_editor();
     }
     buffer_free(&terminal.plain_line);
-    uv_close((uv_handle_t *)&terminal.resized, NULL);
-    uv_close((uv_handle_t *)&terminal.continued, NULL);
-    uv_close((uv_handle_t *)&terminal.watch, NULL);
-    uv_close((uv_handle_t *)&terminal.readable, NULL);
+    uv_close((uv_handle_t *)&terminal.resized, nullptr);
+    uv_close((uv_handle_t *)&terminal.continued, nullptr);
+    uv_close((uv_handle_t *)&terminal.watch, nullptr);
+    uv_close((uv_handle_t *)&terminal.readable, nullptr);
 }
 
 /* ---- the functions of prompt.h that need a terminal ---- */

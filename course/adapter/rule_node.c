@@ -55,7 +55,7 @@ static void add_body(struct buffer *out, const struct rule_node *node, const str
 {
     bool is_own = text_is(message->sender_id, node_name(node->number));
 
-    if (message->command_type == COMMAND_RULE && is_own && message->stamp.bytes != NULL) {
+    if (message->command_type == COMMAND_RULE && is_own && message->stamp.bytes != nullptr) {
         json_add_value(out, "{\"type\":\"message\",\"stamp\":", message->stamp);
     } else {
         buffer_add_string(out, "{\"type\":\"message\",\"whole\":");
@@ -68,7 +68,7 @@ static void add_message_of_body(struct buffer *out, struct text body, struct tex
 {
     struct text whole = body_member(body, "whole");
 
-    if (whole.bytes != NULL) {
+    if (whole.bytes != nullptr) {
         buffer_add_text(out, whole);
         return;
     }
@@ -242,7 +242,7 @@ static bool misses_leader(const struct rule_node *node, struct text running)
         return true;
     }
     const char *name = node_name(node->leader);
-    return memmem(running.bytes, running.length, name, strlen(name)) == NULL;
+    return memmem(running.bytes, running.length, name, strlen(name)) == nullptr;
 }
 
 static void on_request(struct adapter *adapter, struct rule_node *node, struct text body)
@@ -264,9 +264,9 @@ static void on_request(struct adapter *adapter, struct rule_node *node, struct t
 static void on_message(struct adapter *adapter, struct rule_node *node, struct text event)
 {
     add_message_of_body(&adapter->event, body_member(event, "body"), body_member(event, "sender"));
-    struct message *message = message_decode(buffer_text(&adapter->event), SIZE_MAX, NULL);
+    struct message *message = message_decode(buffer_text(&adapter->event), SIZE_MAX, nullptr);
 
-    assert(message != NULL); /* add_body has written it */
+    assert(message != nullptr); /* add_body has written it */
     buffer_clear(&adapter->event);
     buffer_add_string(&adapter->event, "{\"event\":\"receive\"");
     rule_add_message(&adapter->event, message);
@@ -358,7 +358,7 @@ static void add_prints(struct adapter *adapter)
 int rule_node_main(bool is_election, bool shows_prints)
 {
     static struct adapter adapter;
-    char *line = NULL;
+    char *line = nullptr;
     size_t size = 0;
 
     adapter.is_election = is_election;

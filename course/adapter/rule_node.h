@@ -8,8 +8,6 @@
 #ifndef ORDEM_RULE_NODE_H
 #define ORDEM_RULE_NODE_H
 
-#include <stdbool.h>
-
 #define RULE_NODES 3
 
 /* Answers the engine's events on standard input, until it ends. With `shows_prints`, the output of the rules

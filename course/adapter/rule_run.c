@@ -36,7 +36,7 @@ static void add_line(struct run_logs *logs, int writer, const char *event, const
 
 static void add_observation(struct run_logs *logs, const char *task, const struct observation *seen)
 {
-    const char *type = seen->type != NULL ? seen->type->string : "";
+    const char *type = seen->type != nullptr ? seen->type->string : "";
 
     if (seen->kind == OBSERVED_START) {
         add_line(logs, seen->node, "start", STRING_OF(",\"part\":\"%s\",\"role\":\"node\"", task));
@@ -58,7 +58,7 @@ static void add_observation(struct run_logs *logs, const char *task, const struc
 
 static void write_logs(struct run_logs *logs, struct harness *harness, const struct trace *trace)
 {
-    struct world world = {0};
+    struct world world = {};
 
     replay_trace(&world, harness, trace, PATIENCE_FULL);
     for (size_t i = 0; i < world.observations.count; i++) {
@@ -94,11 +94,11 @@ int rule_run_save(const char *folder, struct harness *harness, const struct trac
                   const struct story *story, struct error *error)
 {
     struct run_logs logs = {.now_us = FIRST_LINE_US};
-    struct buffer steps = {0};
-    struct buffer page = {0};
+    struct buffer steps = {};
+    struct buffer page = {};
 
     error->code = 0;
-    directory_remove(folder, NULL);
+    directory_remove(folder, nullptr);
     directory_make(folder, "lab try", error);
 
     trace_write(trace, harness->exercise, &steps);
@@ -118,7 +118,7 @@ int rule_run_save(const char *folder, struct harness *harness, const struct trac
 
 enum rule_run_state rule_run_load(const char *folder, const struct exercise *exercise, struct trace *trace)
 {
-    struct buffer content = {0};
+    struct buffer content = {};
     enum rule_run_state state = RULE_RUN_MISSING;
 
     if (file_read(PATH_OF("%s/steps", folder), STEPS_FILE_MAX, &content) == 0) {

@@ -45,7 +45,7 @@ static const char *name_of(const struct rule_trial *trial, int guarantee)
 {
     char *name = STRING_OF("%s", guarantee == NO_ERROR ? "rest" : trial->exercise.guarantees[guarantee].key);
 
-    for (char *hyphen; (hyphen = strchr(name, '-')) != NULL;) {
+    for (char *hyphen; (hyphen = strchr(name, '-')) != nullptr;) {
         *hyphen = '_';
     }
     return symbol_of_string(name)->string;
@@ -73,7 +73,7 @@ static int first_level(const struct evaluation *evaluation, int guarantee)
 static struct try_counts counts_of(const struct evaluation *evaluation, int guarantee)
 {
     const struct exercise *exercise = evaluation->harness.exercise;
-    struct try_counts counts = {0};
+    struct try_counts counts = {};
 
     for (int level = 0; level < exercise->level_count; level++) {
         const struct level_result *result = &evaluation->levels[level];
@@ -167,7 +167,7 @@ static void print_commands(const struct rule_trial *trial, int guarantee)
     const char *lab = getenv(TRY_LAB_VARIABLE);
     const char *own_rule = PATH_OF("exercises/%s/rule/order.c", trial->task);
 
-    if (lab == NULL) { /* lab grade has started this program, and deletes the saved runs */
+    if (lab == nullptr) { /* lab grade has started this program, and deletes the saved runs */
         return;
     }
     printf(_("The diagram: %s\n"), PATH_OF("%s/diagram.html", folder_of(trial, guarantee)));
@@ -186,10 +186,10 @@ static void print_unsimulated(struct rule_trial *trial, int level, int guarantee
     const struct trace *trace = &trial->evaluation.levels[level].counterexamples[guarantee].trace;
     struct page page = page_on(stdout, false);
     struct harness harness;
-    struct story story = {0};
-    struct buffer sentence = {0};
+    struct story story = {};
+    struct buffer sentence = {};
 
-    if (getenv(RULE_WATCH_VARIABLE) == NULL) {
+    if (getenv(RULE_WATCH_VARIABLE) == nullptr) {
         return;
     }
     rule_watch_begin();
@@ -211,7 +211,7 @@ static void print_text(struct rule_trial *trial)
     int level = evaluation_first_failure(evaluation);
 
     printf("%s: %s\n\n", wording_choose(trial->exercise.title), trial->rule);
-    exercise_print_levels(evaluation, NULL);
+    exercise_print_levels(evaluation, nullptr);
     putchar('\n');
     if (evaluation_passes(evaluation)) {
         printf(_("Everything that is promised held in %" PRIu64 " runs. That is no proof.\n"),
@@ -219,7 +219,7 @@ static void print_text(struct rule_trial *trial)
         print_messages(trial);
     }
     if (level >= 0) {
-        struct story story = {0};
+        struct story story = {};
         int guarantee = evaluation_first_guarantee(evaluation, level);
         describe_and_save(trial, level, guarantee, &story);
         if (evaluation_passes(evaluation)) {
@@ -237,7 +237,7 @@ static void print_text(struct rule_trial *trial)
 
 static void add_failure(struct rule_trial *trial, int guarantee, cJSON *object, const char *name_of_reason)
 {
-    struct story story = {0};
+    struct story story = {};
 
     describe_and_save(trial, first_level(&trial->evaluation, guarantee), guarantee, &story);
     cJSON_AddStringToObject(object, name_of_reason, story.why);
@@ -326,8 +326,8 @@ static enum outcome try_again(struct rule_trial *trial, const char *name)
     struct harness *harness = &trial->evaluation.harness;
     int guarantee = find_guarantee(trial, name);
     enum rule_run_state state = RULE_RUN_MISSING;
-    struct trace trace = {0};
-    struct story story = {0};
+    struct trace trace = {};
+    struct story story = {};
 
     if (guarantee >= 0) {
         state = rule_run_load(folder_of(trial, guarantee), &trial->exercise, &trace);
@@ -407,11 +407,11 @@ int rule_exercise_main(int argc, char **argv)
     if (argc > 2 && strcmp(form, ADAPTER_OPTION) == 0) {
         return rule_node_main(is_election(argv[2]), argc > 3);
     }
-    trial.task = strstr(basename(argv[0]), "election") != NULL ? "election" : "mutual-exclusion";
+    trial.task = strstr(basename(argv[0]), "election") != nullptr ? "election" : "mutual-exclusion";
     trial.rule =
         argc > 2 ? argv[2] : symbol_of_string(PATH_OF("exercises/%s/rule/order.c", trial.task))->string;
     trial.found = symbol_of_string(PATH_OF("%s.found", argv[0]))->string;
-    trial.seed = is_graded ? strtoull(argv[3], NULL, 10) : 1;
+    trial.seed = is_graded ? strtoull(argv[3], nullptr, 10) : 1;
     if (open_trial(&trial, &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
         return OUTCOME_UNKNOWN;

@@ -17,7 +17,7 @@
 #define SETTINGS_FILE    ".ordem/handout.txt"
 #define HANDOUT_VARIABLE "ORDEM_HANDOUT"
 
-/* The strings belong to symbols, and are NULL for a missing line. */
+/* The strings belong to symbols, and are nullptr for a missing line. */
 struct handout {
     char folder[PATH_MAX];
     const char *task;
@@ -38,7 +38,7 @@ static const char *find_setting(const char *settings, const char *key)
             return symbol_of(text_trim(line))->string;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool read_settings(struct handout *handout, const char *folder)
@@ -51,7 +51,7 @@ static bool read_settings(struct handout *handout, const char *folder)
     handout->up_to = find_setting(settings, "up-to");
     handout->points = find_setting(settings, "points");
     free(settings);
-    return handout->task != NULL && system_resolve(folder, handout->folder);
+    return handout->task != nullptr && system_resolve(folder, handout->folder);
 }
 
 /* lab.exe lies at the top of its handout. The script ./lab names that folder in a variable instead. */
@@ -61,19 +61,19 @@ static bool find_handout(struct handout *handout)
     char program[PATH_MAX];
 
     return (system_program_path(program) && read_settings(handout, FOLDER_OF(program))) ||
-           (named != NULL && read_settings(handout, named));
+           (named != nullptr && read_settings(handout, named));
 }
 
 static void set_variables(const struct handout *handout)
 {
-    struct buffer command = {0};
+    struct buffer command = {};
 
     system_set_variable(EXERCISES_VARIABLE, PATH_OF("%s/.ordem/exercises", handout->folder));
     system_set_variable("XDG_CACHE_HOME", PATH_OF("%s/.ordem/build/cache", handout->folder));
-    if (handout->points != NULL) {
+    if (handout->points != nullptr) {
         system_set_variable(EXERCISE_POINTS_VARIABLE, handout->points);
     }
-    if (getenv(EXERCISE_COMMAND_VARIABLE) == NULL) {
+    if (getenv(EXERCISE_COMMAND_VARIABLE) == nullptr) {
         argument_quote(system_program_name(), &command);
         buffer_add_string(&command, " try");
         system_set_variable(EXERCISE_COMMAND_VARIABLE, buffer_string(&command));
@@ -91,10 +91,10 @@ static bool exists(const char *path)
 /* Windows and macOS open Mutex.java also as mutex.java, but the lab would take these for two files. */
 static void add_with_true_case(struct arguments *words, const char *path)
 {
-    const char *backslash = PLATFORM_IS_WINDOWS ? strrchr(path_name(path), '\\') : NULL;
-    const char *name = backslash != NULL ? backslash + 1 : path_name(path);
+    const char *backslash = PLATFORM_IS_WINDOWS ? strrchr(path_name(path), '\\') : nullptr;
+    const char *name = backslash != nullptr ? backslash + 1 : path_name(path);
     const char *true_name = name;
-    struct arguments names = {0};
+    struct arguments names = {};
 
     if (!PLATFORM_IS_LINUX && system_is_file(path)) {
         system_list(PATH_OF("%.*s.", (int)(name - path), path), &names);
@@ -130,7 +130,7 @@ static void add_argument(struct arguments *words, const struct handout *handout,
 /* Takes the first of the arguments if it is this word. */
 static bool take(char ***arguments, const char *word)
 {
-    bool matches = **arguments != NULL && strcmp(**arguments, word) == 0;
+    bool matches = **arguments != nullptr && strcmp(**arguments, word) == 0;
 
     *arguments += matches;
     return matches;
@@ -139,7 +139,7 @@ static bool take(char ***arguments, const char *word)
 /* `run --nodes 5` means the default solution. */
 static bool lacks_solution(char **given, bool is_run)
 {
-    struct arguments words = {0};
+    struct arguments words = {};
     bool has_program = false;
 
     arguments_add(&words, LIST_OF("run"));
@@ -147,9 +147,9 @@ static bool lacks_solution(char **given, bool is_run)
     for (size_t i = 0; i < words.count; i++) {
         has_program |= strncmp(words.items[i], "--program", strlen("--program")) == 0;
     }
-    bool has_file = real_options_subject((int)words.count, (char **)words.items) != NULL;
+    bool has_file = real_options_subject((int)words.count, (char **)words.items) != nullptr;
     arguments_free(&words);
-    return is_run ? !has_file && !has_program : *given == NULL;
+    return is_run ? !has_file && !has_program : *given == nullptr;
 }
 
 static void complete_command(struct arguments *words, const struct handout *handout, char **given,
@@ -157,16 +157,16 @@ static void complete_command(struct arguments *words, const struct handout *hand
 {
     take(&given, handout->task);
     arguments_add(words, LIST_OF(handout->task));
-    if (handout->algorithm != NULL) {
+    if (handout->algorithm != nullptr) {
         arguments_add(words, LIST_OF("--algorithm", handout->algorithm));
     }
-    if (handout->up_to != NULL) {
+    if (handout->up_to != nullptr) {
         arguments_add(words, LIST_OF("--up-to", handout->up_to));
     }
-    if (lacks_solution(given, is_run) && handout->file != NULL) {
+    if (lacks_solution(given, is_run) && handout->file != nullptr) {
         add_argument(words, handout, handout->file);
     }
-    for (; *given != NULL; given++) {
+    for (; *given != nullptr; given++) {
         add_argument(words, handout, *given);
     }
 }
@@ -182,7 +182,7 @@ static const char alone_in_both_languages[] =
 int main(int argc, char **argv)
 {
     char **given = argv + (argc > 0);
-    struct arguments words = {0};
+    struct arguments words = {};
     struct handout handout;
     char home[PATH_MAX];
 
@@ -192,7 +192,7 @@ int main(int argc, char **argv)
     if (find_handout(&handout)) {
         set_variables(&handout);
         complete_command(&words, &handout, given, is_run);
-    } else if (exercise_find_home(home, NULL) == 0) {
+    } else if (exercise_find_home(home, nullptr) == 0) {
         arguments_add(&words, (const char *const *)given);
     } else {
         arguments_free(&words);

@@ -52,7 +52,7 @@ static const char *folder_for(const struct grading *grading, enum language langu
 static void add_skeleton(struct bundle *out, const struct grading *grading, const char *path,
                          struct text code)
 {
-    struct buffer translated = {0};
+    struct buffer translated = {};
 
     if (grading->interface == INTERFACE_NODE && words_are_portuguese()) {
         handout_translate_comments(&translated, &grading->exercise, code);
@@ -102,12 +102,12 @@ static void add_libraries(struct bundle *out, const struct grading *grading)
 
 static void add_pictures(struct bundle *out, const struct exercise *exercise)
 {
-    struct bundle files = {0};
+    struct bundle files = {};
 
     bundle_read(&files, exercise->folder, "", 0);
     for (size_t i = 0; i < files.count; i++) {
         const struct bundle_file *file = &files.files[i];
-        if (path_matches(file->path, "*.svg *.png *.jpg *.webp") && strchr(file->path + 1, '/') == NULL) {
+        if (path_matches(file->path, "*.svg *.png *.jpg *.webp") && strchr(file->path + 1, '/') == nullptr) {
             bundle_add(out, PATH_OF(HANDOUT_PAGES "%s", file->path + 1), file->bytes);
         }
     }
@@ -163,7 +163,7 @@ static void add_rule_task(struct bundle *out, const struct grading *grading)
 static bool write_for_students(const struct grading *grading, struct buffer *remarks, struct error *error)
 {
     const char *name = grading->task.name;
-    struct bundle files = {0};
+    struct bundle files = {};
 
     add_skeletons(&files, grading, true);
     add_libraries(&files, grading);
@@ -196,8 +196,8 @@ static bool write_for_students(const struct grading *grading, struct buffer *rem
 static bool write_for_servers(const struct grading *grading, struct error *error)
 {
     const char *name = grading->task.name;
-    struct bundle server = {0};
-    struct bundle vpl = {0};
+    struct bundle server = {};
+    struct bundle vpl = {};
 
     add_skeletons(&vpl, grading, false);
     handout_add_templates(&vpl, grading, "vpl_run.sh vpl_evaluate.sh");
@@ -262,7 +262,7 @@ static void warn_of_missing_page(const struct grading *grading)
 /* `name` is the task as the teacher has typed it. */
 static void print_grading_command(const struct grading *grading, const char *name, const char *out)
 {
-    struct buffer command = {0};
+    struct buffer command = {};
 
     argument_quote(system_program_name(), &command);
     buffer_add_string(&command, " grade ");
@@ -281,7 +281,8 @@ static int write_handout(struct grading *grading, const char *name, struct buffe
                          struct error *error)
 {
     const struct task *task = &grading->task;
-    const char *out = grading->options.out != NULL ? grading->options.out : PATH_OF("handout-%s", task->name);
+    const char *out =
+        grading->options.out != nullptr ? grading->options.out : PATH_OF("handout-%s", task->name);
 
     rmdir(out); /* removes only an empty folder */
     if (path_exists(out)) {
@@ -329,7 +330,7 @@ static int run(struct grading *grading, int argc, char **argv, struct error *err
         task_demand_default_algorithm(grading, error) != 0) {
         return error->code;
     }
-    struct buffer remarks = {0};
+    struct buffer remarks = {};
     int code = write_handout(grading, argv[optind], &remarks, error);
     buffer_free(&remarks);
     return code;
@@ -338,7 +339,7 @@ static int run(struct grading *grading, int argc, char **argv, struct error *err
 int handout_command(int argc, char **argv)
 {
     struct grading grading = {.options.unsafe = true}; /* only the teacher's own code runs */
-    struct error error = {0};
+    struct error error = {};
     int code = run(&grading, argc, argv, &error);
 
     if (code != 0) {

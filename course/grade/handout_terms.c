@@ -13,7 +13,7 @@
 /* The lines of a file of points, without comments, as one symbol's string: "algorithm ring, default 100". */
 static const char *summarize(struct text lines)
 {
-    struct buffer terms = {0};
+    struct buffer terms = {};
 
     while (lines.length > 0) {
         struct text line = text_take(&lines, '\n');
@@ -39,12 +39,12 @@ static const char *terms_of_options(const struct grading *grading)
 {
     const struct grade_options *options = &grading->options;
     struct rubric rubric = grading->rubric;
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
-    if (options->points != NULL) {
-        rubric_read(&rubric, options->points, NULL); /* the calibration reports an error */
+    if (options->points != nullptr) {
+        rubric_read(&rubric, options->points, nullptr); /* the calibration reports an error */
     }
-    if (options->up_to != NULL) {
+    if (options->up_to != nullptr) {
         rubric.last_level = options->up_to;
     }
     rubric_format(&rubric, &lines);
@@ -58,10 +58,10 @@ static bool fits_interface(const struct grading *grading, const char *points)
 {
     struct rubric rubric = grading->rubric;
 
-    if (rubric_find_algorithm(points) != NULL) {
+    if (rubric_find_algorithm(points) != nullptr) {
         return grading->interface == INTERFACE_NODE;
     }
-    return !grading->has_both_interfaces || rubric_read(&rubric, points, NULL) == 0;
+    return !grading->has_both_interfaces || rubric_read(&rubric, points, nullptr) == 0;
 }
 
 /* A student must not be able to set the terms, so no submission counts as a handout. */
@@ -70,7 +70,7 @@ static bool is_of_handout(const struct grading *grading, const char *points)
     const char *for_students = PATH_OF("%s/%s", FOLDER_OF(points), grading->task.name);
     char absolute[PATH_MAX];
 
-    if (realpath(points, absolute) == NULL || path_is_below(absolute, grading->submissions)) {
+    if (realpath(points, absolute) == nullptr || path_is_below(absolute, grading->submissions)) {
         return false;
     }
     bool has_task = path_is_folder(for_students) || path_exists(PATH_OF("%s.zip", for_students));
@@ -80,10 +80,10 @@ static bool is_of_handout(const struct grading *grading, const char *points)
 /* Adds the path of each handout's points.txt. */
 static void list_handouts(const struct grading *grading, struct arguments *handouts)
 {
-    glob_t files = {0};
+    glob_t files = {};
 
-    glob("*/points.txt", 0, NULL, &files);
-    glob("./points.txt", GLOB_APPEND, NULL, &files);
+    glob("*/points.txt", 0, nullptr, &files);
+    glob("./points.txt", GLOB_APPEND, nullptr, &files);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         if (is_of_handout(grading, files.gl_pathv[i])) {
             arguments_add(handouts, LIST_OF(files.gl_pathv[i]));
@@ -95,9 +95,9 @@ static void list_handouts(const struct grading *grading, struct arguments *hando
 /* The handout may be in another folder. */
 static void warn_of_any_algorithm(const struct grading *grading)
 {
-    struct arguments names = {0};
+    struct arguments names = {};
 
-    if (grading->interface == INTERFACE_NODE && grading->exercise.default_algorithm == NULL) {
+    if (grading->interface == INTERFACE_NODE && grading->exercise.default_algorithm == nullptr) {
         algorithm_list(&grading->exercise, &names);
     }
     if (names.count > 0) {
@@ -148,13 +148,13 @@ static bool demands_default_algorithm(const struct grading *grading, const char 
 {
     const char *name = grading->exercise.default_algorithm;
 
-    return name != NULL && text_is(text_of(rubric_find_algorithm(points)), name);
+    return name != nullptr && text_is(text_of(rubric_find_algorithm(points)), name);
 }
 
 int handout_terms_adopt(struct grading *grading, bool had_no_algorithm, struct error *error)
 {
     const struct grade_options *options = &grading->options;
-    struct arguments handouts = {0};
+    struct arguments handouts = {};
     int code = 0;
 
     if (grading->interface == INTERFACE_SHORT) {
@@ -166,7 +166,7 @@ int handout_terms_adopt(struct grading *grading, bool had_no_algorithm, struct e
     }
     if (!had_no_algorithm && task_demand_default_algorithm(grading, error) != 0) {
         code = ERROR_CONFIG;
-    } else if (options->points != NULL || options->algorithm != NULL || options->up_to != NULL) {
+    } else if (options->points != nullptr || options->algorithm != nullptr || options->up_to != nullptr) {
         warn_of_other_terms(grading, &handouts);
     } else if (handouts.count == 0) {
         warn_of_any_algorithm(grading);

@@ -11,9 +11,9 @@
 /* Marks the interfaces that the code in a file, a folder or an archive implements. */
 static void find_interfaces(const char *path, bool found[INTERFACES])
 {
-    struct bundle files = {0};
+    struct bundle files = {};
 
-    if (path == NULL || path[0] == '\0') {
+    if (path == nullptr || path[0] == '\0') {
         return;
     }
     bundle_read(&files, path, basename(path), ARCHIVE_DEPTH);
@@ -32,13 +32,13 @@ static bool has_points_of_rule(const struct grading *grading)
 {
     struct rubric rubric;
 
-    return grading->options.points != NULL && rubric_init(&rubric, &grading->task, NULL) == 0 &&
-           rubric_read(&rubric, grading->options.points, NULL) == 0;
+    return grading->options.points != nullptr && rubric_init(&rubric, &grading->task, nullptr) == 0 &&
+           rubric_read(&rubric, grading->options.points, nullptr) == 0;
 }
 
 static const char *choose_algorithm(const struct grade_options *options)
 {
-    bool asks_points_file = options->algorithm == NULL && options->points != NULL;
+    bool asks_points_file = options->algorithm == nullptr && options->points != nullptr;
 
     return asks_points_file ? rubric_find_algorithm(options->points) : options->algorithm;
 }
@@ -47,10 +47,10 @@ static const char *choose_algorithm(const struct grade_options *options)
 static enum interface infer_interface(const struct grading *grading)
 {
     const struct grade_options *options = &grading->options;
-    bool given[INTERFACES] = {0};
-    bool submitted[INTERFACES] = {0};
+    bool given[INTERFACES] = {};
+    bool submitted[INTERFACES] = {};
 
-    if (options->up_to != NULL || choose_algorithm(options) != NULL) {
+    if (options->up_to != nullptr || choose_algorithm(options) != nullptr) {
         return INTERFACE_NODE;
     }
     find_interfaces(options->solution, given);
@@ -62,7 +62,7 @@ static enum interface infer_interface(const struct grading *grading)
     if (submitted[INTERFACE_RULE] != submitted[INTERFACE_NODE]) {
         return submitted[INTERFACE_RULE] ? INTERFACE_RULE : INTERFACE_NODE;
     }
-    if (options->out != NULL) {
+    if (options->out != nullptr) {
         enum interface earlier = class_record_interface(options->out, grading->task.name);
         if (earlier != INTERFACES) {
             return earlier;
@@ -79,19 +79,19 @@ static bool wants_short_program(const struct grading *grading)
 {
     const struct grade_options *options = &grading->options;
     const struct task *task = &grading->task;
-    bool submitted[INTERFACES] = {0};
+    bool submitted[INTERFACES] = {};
 
     if (options->interface != INTERFACES) {
         return options->interface == INTERFACE_SHORT;
     }
-    if (task->is_exercise || task->folder == NULL || grading->submissions[0] == '\0') {
+    if (task->is_exercise || task->folder == nullptr || grading->submissions[0] == '\0') {
         return false;
     }
     find_interfaces(grading->submissions, submitted);
     bool has_only_rules = submitted[INTERFACE_RULE] && !submitted[INTERFACE_SHORT];
     bool has_only_short = submitted[INTERFACE_SHORT] && !submitted[INTERFACE_RULE];
     bool was_short = class_record_interface(options->out, task->name) == INTERFACE_SHORT;
-    if (task->cluster != NULL || has_only_short || (was_short && !has_only_rules)) {
+    if (task->cluster != nullptr || has_only_short || (was_short && !has_only_rules)) {
         screen_print_note(_("This is the task for short.c."));
         return true;
     }
@@ -103,7 +103,7 @@ static bool wants_short_program(const struct grading *grading)
 
 static int choose_interface(struct grading *grading, const char *name, struct error *error)
 {
-    bool is_rule = grading->task.folder != NULL;
+    bool is_rule = grading->task.folder != nullptr;
     bool is_node = exercise_exists(name) && (!is_rule || grading->task.is_exercise);
     enum interface wanted = grading->options.interface;
 
@@ -111,7 +111,7 @@ static int choose_interface(struct grading *grading, const char *name, struct er
         grading->interface = INTERFACE_SHORT;
         return task_choose_short(&grading->task, error);
     }
-    if (grading->options.level != NULL) {
+    if (grading->options.level != nullptr) {
         return error_set(error, ERROR_CONFIG, "--level is for a short program: add --short");
     }
     grading->has_both_interfaces = is_rule && is_node;
@@ -139,16 +139,16 @@ static int choose_interface(struct grading *grading, const char *name, struct er
 
 bool task_is_solved_in(const struct grading *grading, const char *path)
 {
-    bool found[INTERFACES] = {0};
+    bool found[INTERFACES] = {};
 
     find_interfaces(path, found);
     return found[grading->interface];
 }
 
-/* `name` may be NULL. */
+/* `name` may be nullptr. */
 static int demand_algorithm(struct grading *grading, const char *name, struct error *error)
 {
-    if (name == NULL) {
+    if (name == nullptr) {
         return 0;
     }
     if (algorithm_apply(&grading->exercise, name, error) != 0) {
@@ -161,21 +161,21 @@ static int demand_algorithm(struct grading *grading, const char *name, struct er
 int task_inherit_algorithm(struct grading *grading, const char *points, struct error *error)
 {
     const char *own =
-        grading->rubric.algorithm != NULL ? grading->rubric.algorithm : grading->options.algorithm;
-    const char *inherited = grading->interface == INTERFACE_NODE ? rubric_find_algorithm(points) : NULL;
+        grading->rubric.algorithm != nullptr ? grading->rubric.algorithm : grading->options.algorithm;
+    const char *inherited = grading->interface == INTERFACE_NODE ? rubric_find_algorithm(points) : nullptr;
 
-    if (own != NULL && strcmp(inherited != NULL ? inherited : ALGORITHM_ANY, own) != 0) {
+    if (own != nullptr && strcmp(inherited != nullptr ? inherited : ALGORITHM_ANY, own) != 0) {
         return error_set(error, ERROR_CONFIG,
                          "the class was not graded with the algorithm %.40s: grade the whole class again, or "
                          "choose another --out",
                          own);
     }
-    return own == NULL ? demand_algorithm(grading, inherited, error) : 0;
+    return own == nullptr ? demand_algorithm(grading, inherited, error) : 0;
 }
 
 int task_demand_default_algorithm(struct grading *grading, struct error *error)
 {
-    bool is_chosen = grading->options.algorithm != NULL || grading->options.points != NULL;
+    bool is_chosen = grading->options.algorithm != nullptr || grading->options.points != nullptr;
 
     return is_chosen ? 0 : demand_algorithm(grading, grading->exercise.default_algorithm, error);
 }
@@ -188,7 +188,7 @@ int task_choose(struct grading *grading, const char *name, struct error *error)
         return ERROR_CONFIG;
     }
     /* A role of Paxos runs in the process that judges it, and needs the other role's solution. */
-    if (task->cluster != NULL && task->is_exercise) {
+    if (task->cluster != nullptr && task->is_exercise) {
         return error_set(
             error, ERROR_CONFIG,
             "%.60s is only for practice with lab try, because a submission could forge its result. "
@@ -198,7 +198,7 @@ int task_choose(struct grading *grading, const char *name, struct error *error)
     if (choose_interface(grading, name, error) != 0) {
         return ERROR_CONFIG;
     }
-    if (grading->interface != INTERFACE_NODE && grading->options.algorithm != NULL) {
+    if (grading->interface != INTERFACE_NODE && grading->options.algorithm != nullptr) {
         return error_set(error, ERROR_CONFIG, "--algorithm needs an exercise with nodes");
     }
     if (grading->interface == INTERFACE_RULE) {

@@ -10,14 +10,14 @@
 #define WHOLE_COLUMNS   4000
 #define DRAWN_ENTRIES   800 /* the diagram has the messages of so many entries at the journal's end */
 
-/* Returns `before` and a JSON value, which may be NULL, as stories show them. It belongs to a symbol. */
+/* Returns `before` and a JSON value, which may be nullptr, as stories show them. It belongs to a symbol. */
 static const char *show(const char *before, const struct symbol *json)
 {
-    struct buffer whole = {0};
-    struct buffer shown = {0};
+    struct buffer whole = {};
+    struct buffer shown = {};
 
     buffer_add_string(&whole, before);
-    if (json != NULL) {
+    if (json != nullptr) {
         body_show(&whole, symbol_text(json));
     }
     body_show_text(&shown, buffer_text(&whole), WHOLE_COLUMNS);
@@ -27,7 +27,7 @@ static const char *show(const char *before, const struct symbol *json)
 
 static void write_cut(char out[MESSAGE_TEXT_MAX], const char *text)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     body_show_text(&shown, text_of(text), MESSAGE_TEXT_MAX - sizeof "…");
     text_copy(out, MESSAGE_TEXT_MAX, text_cut(buffer_text(&shown), MESSAGE_TEXT_MAX - 1));
@@ -44,11 +44,11 @@ static void keep_newest(struct board *board, int card, enum item_place place, si
 {
     size_t count = 0;
 
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         count += item->card == card && item->place == place;
     }
     for (; count > most; count--) {
-        board_drop(board, board_find(board, card, place, NULL));
+        board_drop(board, board_find(board, card, place, nullptr));
     }
 }
 
@@ -70,9 +70,9 @@ static void put_print(struct board *board, int card, const struct symbol *line)
 {
     struct board_item item = {.card = card};
 
-    set_text(&item, line->string, NULL);
+    set_text(&item, line->string, nullptr);
     const char *sign = strstr(item.content.text, " = ");
-    if (sign != NULL) {
+    if (sign != nullptr) {
         text_copy(item.name, sizeof item.name,
                   (struct text){item.content.text, (size_t)(sign - item.content.text)});
     }
@@ -122,7 +122,7 @@ static void add_packet(struct board *board, const struct packet *packet)
     struct board_item item = {.card = packet->to,
                               .route = {.source = packet->from, .held_as = packet->number}};
 
-    APPEND(item.content.kind, packet->type != NULL ? packet->type->string : "");
+    APPEND(item.content.kind, packet->type != nullptr ? packet->type->string : "");
     APPEND(item.content.from, node_name(packet->from));
     set_text(&item, "", packet->body);
     board_add(board, packet->was_delivered ? PLACE_PAST : PLACE_TRANSIT, &item);
@@ -134,10 +134,10 @@ static int64_t update_known_packets(struct board *board, const struct world *wor
 {
     int64_t newest = 0;
 
-    for (struct board_item *item = board->items, *next; item != NULL; item = next) {
+    for (struct board_item *item = board->items, *next; item != nullptr; item = next) {
         next = item->next;
         const struct packet *packet = world_find_packet(world, (uint32_t)item->route.held_as);
-        if (packet != NULL) {
+        if (packet != nullptr) {
             newest = item->route.held_as;
             item->place = packet->was_delivered ? PLACE_PAST : PLACE_TRANSIT;
             if (packet->was_delivered) {
@@ -154,9 +154,9 @@ static int64_t update_known_packets(struct board *board, const struct world *wor
 static void mark_blocked_packets(struct board *board, const struct world *world)
 {
     bool has_ended = world->is_calm || world_has_stopped(world);
-    unsigned busy[NODES_MAX] = {0}; /* for each sender, the receivers that have an older message from it */
+    unsigned busy[NODES_MAX] = {}; /* for each sender, the receivers that have an older message from it */
 
-    for (struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (struct board_item *item = board->items; item != nullptr; item = item->next) {
         if (item->place == PLACE_TRANSIT) {
             item->route.is_behind =
                 has_ended || (world->level->is_fifo && has_bit(busy[item->route.source], item->card));
@@ -200,7 +200,7 @@ static void read_node(struct board *board, const struct world *world, int card)
     board_clear(board, card, PLACE_TIMER);
     for (int i = 0; i < node->timer_count; i++) {
         struct board_item item = {.card = card};
-        set_text(&item, node->timers[i].name->string, NULL);
+        set_text(&item, node->timers[i].name->string, nullptr);
         board_add(board, PLACE_TIMER, &item);
     }
     board_clear(board, card, PLACE_OFFER);
@@ -249,17 +249,17 @@ static size_t draw_sending(const struct packet *packet, struct journal_arrows *a
  * another number, but starts where the original does. */
 static size_t find_arrow(const struct packet *packet, struct journal_arrows *arrows, struct diagram *diagram)
 {
-    const struct journal_arrow *found = NULL;
+    const struct journal_arrow *found = nullptr;
 
     for (size_t i = 0; i < arrows->count; i++) {
         const struct packet *sent = arrows->items[i].packet;
         bool is_original = sent->step == packet->step && sent->body == packet->body &&
                            sent->from == packet->from && sent->to == packet->to;
-        if (sent->number == packet->number || (found == NULL && is_original)) {
+        if (sent->number == packet->number || (found == nullptr && is_original)) {
             found = &arrows->items[i];
         }
     }
-    if (found == NULL) {
+    if (found == nullptr) {
         return draw_sending(packet, arrows, diagram);
     }
     return found->number;
@@ -283,7 +283,7 @@ static void draw_event(const struct happening *entry, struct journal_arrows *arr
     } else if (is_action(entry, NODE_OUTPUTS)) {
         diagram_mark(diagram, node_name(entry->node), DIAGRAM_OUTPUT, show("", entry->action->body));
     } else if (entry->kind == HAPPENED_CALM) {
-        diagram_mark(diagram, NULL, DIAGRAM_EVENT, _("from now on, nothing fails"));
+        diagram_mark(diagram, nullptr, DIAGRAM_EVENT, _("from now on, nothing fails"));
     }
 }
 

@@ -78,9 +78,8 @@ static bool act(struct backend *backend, const struct cue *cue)
 }
 
 /* Each action has updated the board already. */
-static bool look(struct backend *backend)
+static bool look(struct backend *)
 {
-    (void)backend;
     return true;
 }
 
@@ -92,7 +91,7 @@ static bool is_stalled(const struct backend *backend)
     bool has_down_node = false;
 
     for (int card = 0; card < backend->scene->card_count; card++) {
-        if (board_find(&backend->board, card, PLACE_TRANSIT, NULL) != NULL) {
+        if (board_find(&backend->board, card, PLACE_TRANSIT, nullptr) != nullptr) {
             return false;
         }
         has_down_node = has_down_node || board_is_down(&backend->board, card);
@@ -104,7 +103,7 @@ static void judge_world(struct backend *backend, struct backend_verdict *out)
 {
     struct exercise_nodes *nodes = backend->processes;
     struct world *world = &nodes->run.world;
-    struct ruling ruling = {0};
+    struct ruling ruling = {};
 
     unsigned unmet = is_stalled(backend) ? world_unmet_progress(world) : 0;
     world_explain(world, &ruling);
@@ -136,7 +135,7 @@ static void draw_aside(const struct backend *backend, const struct aside *aside,
     if (aside->type == ASIDE_STEP) {
         diagram_set_margin(diagram, aside->text);
     } else if (aside->text[0] == '\0') {
-        diagram_mark(diagram, NULL, DIAGRAM_HEAL, _("the partition ends"));
+        diagram_mark(diagram, nullptr, DIAGRAM_HEAL, _("the partition ends"));
     }
     for (int card = 0; aside->type == ASIDE_CUT && card < backend->scene->card_count; card++) {
         if (schedule_is_named(aside->text, node_name(card))) {
@@ -151,7 +150,7 @@ static void draw(struct backend *backend, struct diagram *diagram)
     unsigned broken = world_judge(&nodes->run.world);
     int guarantee = broken != 0 ? __builtin_ctz(broken) : NO_ERROR; /* that of the verdict's sentence */
     bool *cited = citation_find(&nodes->run.world, guarantee, nodes->run.broken_at[guarantee]);
-    struct journal_arrows arrows = {0};
+    struct journal_arrows arrows = {};
     size_t drawn = 0;
 
     diagram->is_failure = broken != 0;
@@ -180,7 +179,8 @@ static void describe(struct backend *backend, cJSON *state)
     cJSON_AddArrayToObject(state, "requests");
     cJSON_AddBoolToObject(exercise, "isBeyondLevel", nodes->run.is_beyond_level);
     for (int card = 0; world->level->given_count > 0 && card < world->trace.size; card++) {
-        document_add_text(givens, NULL, text_of(body_shown(world->level->givens[world->trace.givens[card]])));
+        document_add_text(givens, nullptr,
+                          text_of(body_shown(world->level->givens[world->trace.givens[card]])));
     }
 }
 
@@ -188,7 +188,7 @@ static void describe(struct backend *backend, cJSON *state)
 
 static bool build_solution(struct backend *backend, struct exercise_nodes *nodes)
 {
-    struct fatal_error fatal_error = {0};
+    struct fatal_error fatal_error = {};
     bool is_built = scene_code_build(backend->scene, &nodes->exercise, backend->options.directory,
                                      &nodes->solution, &fatal_error);
 
@@ -204,7 +204,7 @@ static bool open_exercise(struct backend *backend)
     const struct scene *scene = backend->scene;
     struct exercise_nodes *nodes = memory_new_zeroed(1, sizeof *nodes);
     struct trace trace;
-    const char *algorithm = scene->algorithm[0] != '\0' ? scene->algorithm : NULL;
+    const char *algorithm = scene->algorithm[0] != '\0' ? scene->algorithm : nullptr;
 
     if (scene_code_open_exercise(scene, &nodes->exercise, &backend->notice) != 0 ||
         algorithm_apply(&nodes->exercise, algorithm, &backend->notice) != 0 ||

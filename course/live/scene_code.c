@@ -14,8 +14,8 @@
 int scene_code_open_exercise(const struct scene *scene, struct exercise *exercise, struct error *error)
 {
     char folder[PATH_MAX];
-    bool is_beside =
-        strchr(scene->exercise, '/') != NULL && exercise_exists(scene_locate(scene, scene->exercise, folder));
+    bool is_beside = strchr(scene->exercise, '/') != nullptr &&
+                     exercise_exists(scene_locate(scene, scene->exercise, folder));
 
     return exercise_open(exercise, is_beside ? folder : scene->exercise, error);
 }
@@ -32,7 +32,7 @@ static const char *locate(const struct scene *scene, const struct scene_program 
 /* Examines the files that a build would take, which include the neighbours that a program imports. */
 static bool has_only_known_files(const struct scene *scene, const struct exercise *exercise)
 {
-    const char *files[SCENE_PROGRAMS_MAX + 1] = {0};
+    const char *files[SCENE_PROGRAMS_MAX + 1] = {};
 
     for (size_t i = 0; i < scene->program_count; i++) {
         if (scene->programs[i].is_contained) {
@@ -41,7 +41,7 @@ static bool has_only_known_files(const struct scene *scene, const struct exercis
         files[i] = locate(scene, &scene->programs[i]);
     }
     struct source_files *sources = memory_new_zeroed(1, sizeof *sources);
-    struct fatal_error fatal_error = {0};
+    struct fatal_error fatal_error = {};
     bool is_known =
         source_files_collect(sources, &(struct solution_options){exercise->home, files}, &fatal_error);
 
@@ -59,7 +59,7 @@ static bool has_only_known_files(const struct scene *scene, const struct exercis
 static bool can_confine(const struct scene *scene)
 {
     struct sandbox sandbox;
-    bool can_run = sandbox_open(&sandbox, false, (const char *const[]){NULL}, NULL) == 0;
+    bool can_run = sandbox_open(&sandbox, false, (const char *const[]){nullptr}, nullptr) == 0;
     unsigned examined = 0;
 
     for (size_t i = 0; can_run && i < scene->program_count; i++) {
@@ -82,7 +82,7 @@ void scene_code_confine(struct scene *scene, struct arguments *unconfined)
     struct exercise *exercise = memory_new_zeroed(1, sizeof *exercise);
 
     scene->is_confined = true;
-    if (scene_code_open_exercise(scene, exercise, NULL) != 0) { /* the backend will report that */
+    if (scene_code_open_exercise(scene, exercise, nullptr) != 0) { /* the backend will report that */
         free(exercise);
         return;
     }
@@ -104,7 +104,7 @@ void scene_code_confine(struct scene *scene, struct arguments *unconfined)
 
 /* ---- building ---- */
 
-/* Returns the path of a program's file, or NULL after an error. A file that the scene contains is first
+/* Returns the path of a program's file, or nullptr after an error. A file that the scene contains is first
  * written below `folder`. */
 static const char *provide_program(const struct scene *scene, const struct scene_program *program,
                                    const char *folder, struct error *error)
@@ -113,21 +113,21 @@ static const char *provide_program(const struct scene *scene, const struct scene
         return locate(scene, program);
     }
     const char *path = symbol_of_string(PATH_OF("%s/program/%s", folder, program->name))->string;
-    return path_write(path, buffer_text(&program->text), error) == 0 ? path : NULL;
+    return path_write(path, buffer_text(&program->text), error) == 0 ? path : nullptr;
 }
 
-/* Makes an empty folder, and returns its absolute path; or NULL after an error. */
+/* Makes an empty folder, and returns its absolute path; or nullptr after an error. */
 static const char *make_build_folder(const char *folder, struct error *error)
 {
     const char *path = PATH_OF("%s/program.built", folder);
     char absolute[PATH_MAX];
 
     if (directory_remove(path, error) != 0 || directory_make(path, "--out", error) != 0) {
-        return NULL;
+        return nullptr;
     }
-    if (realpath(path, absolute) == NULL) {
+    if (realpath(path, absolute) == nullptr) {
         error_set_errno(error, ERROR_FILE, errno, "%s cannot be written", path);
-        return NULL;
+        return nullptr;
     }
     return symbol_of_string(absolute)->string;
 }
@@ -145,10 +145,10 @@ static bool build_confined(struct solution_options options, const char *folder, 
     struct error error;
 
     options.build_folder = make_build_folder(folder, &error);
-    if (options.build_folder == NULL) {
+    if (options.build_folder == nullptr) {
         return fail(fatal_error, &error);
     }
-    if (sandbox_open(&sandbox, false, (const char *const[]){NULL}, &error) != 0) {
+    if (sandbox_open(&sandbox, false, (const char *const[]){nullptr}, &error) != 0) {
         sandbox_close(&sandbox);
         return fail(fatal_error, &error);
     }
@@ -161,13 +161,13 @@ static bool build_confined(struct solution_options options, const char *folder, 
 bool scene_code_build(const struct scene *scene, const struct exercise *exercise, const char *folder,
                       struct solution *solution, struct fatal_error *fatal_error)
 {
-    const char *files[SCENE_PROGRAMS_MAX + 1] = {0};
+    const char *files[SCENE_PROGRAMS_MAX + 1] = {};
     const struct solution_options options = {exercise->home, files};
     struct error error;
 
     for (size_t i = 0; i < scene->program_count; i++) {
         files[i] = provide_program(scene, &scene->programs[i], folder, &error);
-        if (files[i] == NULL) {
+        if (files[i] == nullptr) {
             return fail(fatal_error, &error);
         }
     }

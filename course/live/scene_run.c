@@ -7,8 +7,8 @@
 #include "course/live/board_world.h"
 
 /* NOLINTNEXTLINE(misc-redundant-expression): the two wings define these limits separately */
-_Static_assert(SCENE_LEAD_MS_MAX == CLOCK_LEAD_MS_MAX && SCENE_DRIFT_PPM_MAX == CLOCK_DRIFT_PPM_MAX,
-               "a scene can give every clock that an exercise allows, and no other");
+static_assert(SCENE_LEAD_MS_MAX == CLOCK_LEAD_MS_MAX && SCENE_DRIFT_PPM_MAX == CLOCK_DRIFT_PPM_MAX,
+              "a scene can give every clock that an exercise allows, and no other");
 
 /* Shows the effect of an action. Returns false if the program has failed in a way that has no verdict. */
 static bool show_world(struct scene_run *run)
@@ -93,7 +93,7 @@ bool scene_run_move(struct scene_run *run, const struct board_item *message, enu
 static const struct symbol *body_of(const char *request)
 {
     struct text words = text_of(request);
-    struct buffer json = {0};
+    struct buffer json = {};
     int64_t number;
 
     json_add_string(&json, "{\"type\":", text_take(&words, ' '));
@@ -127,7 +127,7 @@ static bool request(struct scene_run *run, const struct cue *cue)
     size_t count = world_offer(world);
     bool has_offered_type = false;
 
-    if (finally->type != NULL && strcmp(cue->text, "finally") == 0) {
+    if (finally->type != nullptr && strcmp(cue->text, "finally") == 0) {
         int other = finally->names_other ? (cue->card + 1) % world->trace.size : cue->card;
         return make_move(run, (struct move){.kind = MOVE_FINALLY,
                                             .node = (int8_t)cue->card,
@@ -151,16 +151,16 @@ static bool request(struct scene_run *run, const struct cue *cue)
 static bool fire_timer(struct scene_run *run, const struct cue *cue)
 {
     const struct world_node *node = &run->world.nodes[cue->card];
-    const struct node_timer *chosen = NULL;
+    const struct node_timer *chosen = nullptr;
 
     for (const struct node_timer *timer = node->timers; timer < node->timers + node->timer_count; timer++) {
-        bool is_earlier = chosen == NULL || timer->low_ms < chosen->low_ms;
+        bool is_earlier = chosen == nullptr || timer->low_ms < chosen->low_ms;
         bool is_named = strcmp(cue->text, timer->name->string) == 0;
         if (cue->text[0] != '\0' ? is_named : is_earlier) {
             chosen = timer;
         }
     }
-    if (chosen == NULL) {
+    if (chosen == nullptr) {
         error_set(run->notice, ERROR_PROCESS, "\"%.128s\": %s has no such timer", cue->phrase.english,
                   node_name(cue->card));
         return false;
@@ -187,7 +187,7 @@ static bool take_lull(struct scene_run *run, const struct cue *cue)
 static bool end_calmly(struct scene_run *run, const char *minority)
 {
     struct world *world = &run->world;
-    struct buffer cut_off = {0};
+    struct buffer cut_off = {};
 
     for (int node = 0; node < world->trace.size; node++) {
         struct move move = {world->nodes[node].is_up ? MOVE_CUT_OFF : MOVE_STOP, (int8_t)node};

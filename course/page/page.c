@@ -30,11 +30,11 @@ const char *page_obstacle(const struct page_handout *handout)
     if (!has_skeleton(handout)) {
         return _("a browser runs only Python and JavaScript");
     }
-    if ((checker != NULL && !path_matches(checker, "*.py")) ||
-        (algorithm_checker != NULL && !path_matches(algorithm_checker, "*.py"))) {
+    if ((checker != nullptr && !path_matches(checker, "*.py")) ||
+        (algorithm_checker != nullptr && !path_matches(algorithm_checker, "*.py"))) {
         return _("a browser runs only a checker in Python");
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Adds a file of the exercise's folder. */
@@ -70,9 +70,9 @@ static void add_if_needed(struct buffer *out, const struct page_handout *handout
 bool page_fill(struct text template, const struct page_handout *handout, struct buffer *out)
 {
     const char *mark =
-        template.length > 0 ? memmem(template.bytes, template.length, MARK, strlen(MARK)) : NULL;
+        template.length > 0 ? memmem(template.bytes, template.length, MARK, strlen(MARK)) : nullptr;
 
-    if (mark == NULL) {
+    if (mark == nullptr) {
         return false;
     }
     size_t before = (size_t)(mark - template.bytes);
@@ -80,10 +80,10 @@ bool page_fill(struct text template, const struct page_handout *handout, struct 
     for (size_t i = 0; i < handout->files->count; i++) {
         add_if_needed(out, handout, &handout->files->files[i]);
     }
-    if (handout->exercise->algorithm != NULL) {
+    if (handout->exercise->algorithm != nullptr) {
         add_file(out, handout, "algorithm", text_of(handout->exercise->algorithm));
     }
-    if (handout->last_level != NULL) {
+    if (handout->last_level != nullptr) {
         add_file(out, handout, "last-level", text_of(handout->last_level));
     }
     buffer_add(out, mark + strlen(MARK), template.length - before - strlen(MARK));

@@ -17,11 +17,11 @@ struct page_handout {
     /* The files for students. The page takes .ordem/exercises/NAME, TASK*.md, points.txt and the pictures. */
     const struct bundle *files;
 
-    const char *last_level; /* as --up-to; or NULL */
+    const char *last_level; /* as --up-to; or nullptr */
     bool has_own_points;    /* the page shows points.txt instead of the default points */
 };
 
-/* Returns why this exercise cannot run in a browser, in the user's language; NULL if it can. */
+/* Returns why this exercise cannot run in a browser, in the user's language; nullptr if it can. */
 const char *page_obstacle(const struct page_handout *handout);
 
 /* Appends the page. Returns false if `template` is not the template. */

@@ -10,7 +10,7 @@
 
 static int64_t own_time_ms(int pid)
 {
-    struct timespec time = {0};
+    struct timespec time = {};
     clockid_t clock;
 
     if (clock_getcpuclockid(pid, &clock) == 0) {
@@ -25,7 +25,7 @@ static struct text stat_field(struct text stat, int number)
     const char *name_end = text_find_last(stat, ')');
     struct text field = text_of("");
 
-    if (name_end != NULL) {
+    if (name_end != nullptr) {
         struct text rest = {name_end, (size_t)(stat.bytes + stat.length - name_end)};
         for (int i = 2; i <= number; i++) {
             field = text_take(&rest, ' ');
@@ -50,7 +50,7 @@ static int64_t ended_children_ms(struct text stat)
 static bool is_in_state(const char *stat_path, const char *states)
 {
     enum { STATE = 3 };
-    struct buffer stat = {0};
+    struct buffer stat = {};
 
     file_read(stat_path, FILE_MAX, &stat);
     bool is_in = text_is_one_of(stat_field(buffer_text(&stat), STATE), states);
@@ -68,11 +68,12 @@ static bool has_runnable_thread(int pid)
     DIR *threads = opendir(PATH_OF("/proc/%d/task", pid));
     bool is_runnable = false;
 
-    for (struct dirent *thread; threads != NULL && !is_runnable && (thread = readdir(threads)) != NULL;) {
+    for (struct dirent *thread;
+         threads != nullptr && !is_runnable && (thread = readdir(threads)) != nullptr;) {
         is_runnable = thread->d_name[0] != '.' &&
                       is_in_state(PATH_OF("/proc/%d/task/%s/stat", pid, thread->d_name), "R D");
     }
-    if (threads != NULL) {
+    if (threads != nullptr) {
         closedir(threads);
     }
     return is_runnable;
@@ -80,8 +81,8 @@ static bool has_runnable_thread(int pid)
 
 void activity_add(struct activity *activity, int pid)
 {
-    struct buffer stat = {0};
-    struct buffer children = {0};
+    struct buffer stat = {};
+    struct buffer children = {};
     int64_t child;
 
     file_read(PATH_OF("/proc/%d/stat", pid), FILE_MAX, &stat);

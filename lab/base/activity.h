@@ -3,7 +3,6 @@
 #ifndef ORDEM_ACTIVITY_H
 #define ORDEM_ACTIVITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Initialise it with zeros. */

@@ -6,10 +6,10 @@
 
 void arguments_add(struct arguments *list, const char *const *more)
 {
-    for (; more != NULL && *more != NULL; more++) {
+    for (; more != nullptr && *more != nullptr; more++) {
         list->items = memory_grow(list->items, &list->capacity, list->count + 2, sizeof *list->items);
         list->items[list->count++] = memory_copy_text(*more, strlen(*more));
-        list->items[list->count] = NULL;
+        list->items[list->count] = nullptr;
     }
 }
 
@@ -19,5 +19,5 @@ void arguments_free(struct arguments *list)
         free((char *)list->items[i]);
     }
     free(list->items);
-    *list = (struct arguments){0};
+    *list = (struct arguments){};
 }

@@ -6,11 +6,11 @@
 #include "lab/base/subprocess.h"
 
 struct arguments {
-    const char **items; /* owned copies, followed by NULL; NULL while the list is empty */
+    const char **items; /* owned copies, followed by nullptr; nullptr while the list is empty */
     size_t count, capacity;
 };
 
-/* Appends copies of a list that ends with NULL. `more` may be NULL. */
+/* Appends copies of a list that ends with nullptr. `more` may be nullptr. */
 void arguments_add(struct arguments *list, const char *const *more);
 
 void arguments_free(struct arguments *list);

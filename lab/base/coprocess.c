@@ -39,18 +39,18 @@ void coprocess_die_with_parent(void)
 enum { INPUT, OUTPUT, ERRORS, REPORT, PARENT_ALIVE, PIPES };
 
 /* Runs in the child. */
-static _Noreturn void execute(int pipes[PIPES][2], const struct dialogue_options *options)
+[[noreturn]] static void execute(int pipes[PIPES][2], const struct dialogue_options *options)
 {
     coprocess_die_with_parent(); /* an endless loop does not notice that its input has ended */
     signal(SIGPIPE, SIG_DFL);
     signal(SIGTERM, SIG_DFL);
     unsetenv("JAVA_TOOL_OPTIONS");
-    for (size_t i = 0; options->environment != NULL && options->environment[i] != NULL; i++) {
+    for (size_t i = 0; options->environment != nullptr && options->environment[i] != nullptr; i++) {
         putenv((char *)options->environment[i]);
     }
     bool is_ready = dup2(pipes[INPUT][0], STDIN_FILENO) >= 0 && dup2(pipes[OUTPUT][1], STDOUT_FILENO) >= 0 &&
                     (options->shows_errors || dup2(pipes[ERRORS][1], STDERR_FILENO) >= 0) &&
-                    (options->folder == NULL || chdir(options->folder) == 0);
+                    (options->folder == nullptr || chdir(options->folder) == 0);
     if (is_ready) {
         execvp(options->command[0], (char *const *)options->command);
     }
@@ -72,7 +72,7 @@ static void close_all_but_input(void)
 
 /* Runs in the child. It starts the program in a process group of its own, waits until the parent exits, which
  * closes the pipe PARENT_ALIVE, and then kills the group. */
-static _Noreturn void watch_group(int pipes[PIPES][2], const struct dialogue_options *options)
+[[noreturn]] static void watch_group(int pipes[PIPES][2], const struct dialogue_options *options)
 {
     char byte;
 
@@ -115,7 +115,7 @@ static int keep_end(int *end)
 int coprocess_start(struct coprocess **started, const struct dialogue_options *options)
 {
     int pipes[PIPES][2] = {{-1, -1}, {-1, -1}, {-1, -1}, {-1, -1}, {-1, -1}};
-    struct coprocess *child = NULL;
+    struct coprocess *child = nullptr;
     int number = 0;
 
     signal(SIGPIPE, SIG_IGN); /* a program may end before it has read its input */
@@ -148,9 +148,9 @@ int coprocess_start(struct coprocess **started, const struct dialogue_options *o
         close_if_open(&pipes[i][0]);
         close_if_open(&pipes[i][1]);
     }
-    if (number != 0 && child != NULL) {
+    if (number != 0 && child != nullptr) {
         coprocess_free(child);
-        child = NULL;
+        child = nullptr;
     }
     *started = child;
     return number;
@@ -215,7 +215,7 @@ bool coprocess_has_closed_output(const struct coprocess *child)
 
 int64_t coprocess_clock_ms(void)
 {
-    struct timespec time = {0};
+    struct timespec time = {};
 
     clock_gettime(CLOCK_MONOTONIC, &time);
     return (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
@@ -234,8 +234,8 @@ bool coprocess_has_ended(struct coprocess *child)
 /* bubblewrap passes no signal on to the program that it runs. Returns that program, or else `pid`. */
 static pid_t find_sandboxed(pid_t pid)
 {
-    struct buffer name = {0};
-    struct buffer children = {0};
+    struct buffer name = {};
+    struct buffer children = {};
     int64_t child;
 
     file_read(PATH_OF("/proc/%d/comm", (int)pid), CHUNK, &name);

@@ -7,7 +7,7 @@
 
 struct coprocess;
 
-/* Returns 0, or an errno and sets `*started` to NULL. */
+/* Returns 0, or an errno and sets `*started` to nullptr. */
 int coprocess_start(struct coprocess **started, const struct dialogue_options *options);
 
 int coprocess_pid(const struct coprocess *child);

@@ -40,9 +40,9 @@ static bool take_line(struct dialogue *dialogue, struct text *line)
 {
     struct buffer *answers = &dialogue->answers;
     size_t left = answers->length - dialogue->taken;
-    const char *end = left > 0 ? memchr(answers->bytes + dialogue->taken, '\n', left) : NULL;
+    const char *end = left > 0 ? memchr(answers->bytes + dialogue->taken, '\n', left) : nullptr;
 
-    if (end == NULL) {
+    if (end == nullptr) {
         drop_front(answers, dialogue->taken);
         dialogue->taken = 0;
         return false;

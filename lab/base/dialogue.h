@@ -30,9 +30,9 @@ struct dialogue {
 };
 
 struct dialogue_options {
-    const char *const *command;     /* ends with NULL */
-    const char *const *environment; /* NAME=value, and NULL at the end; may be NULL */
-    const char *folder;             /* the working directory; may be NULL */
+    const char *const *command;     /* ends with nullptr */
+    const char *const *environment; /* NAME=value, and nullptr at the end; may be nullptr */
+    const char *folder;             /* the working directory; may be nullptr */
     size_t line_max;                /* bytes of an answer; 0 for DIALOGUE_LINE_MAX */
     bool shows_errors;              /* its standard error is that of this process */
 

@@ -109,7 +109,7 @@ static size_t sequence_length(unsigned char first)
 /* Chooses the encoding for each character: a compiler quotes lines in CP1252 inside messages in UTF-8. */
 char *utf8_from(struct text bytes)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     struct text rest = bytes;
 
     if (encoding_is_utf16(bytes)) {
@@ -136,9 +136,9 @@ char *utf8_from(struct text bytes)
 
 char *utf8_from_file(const char *path)
 {
-    struct buffer bytes = {0};
+    struct buffer bytes = {};
     int number = file_read(path, FILE_MAX, &bytes);
-    char *text = number == 0 ? utf8_from(buffer_text(&bytes)) : NULL;
+    char *text = number == 0 ? utf8_from(buffer_text(&bytes)) : nullptr;
 
     buffer_free(&bytes);
     errno = number;

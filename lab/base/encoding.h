@@ -20,7 +20,7 @@ void utf16_convert(struct text *rest, enum byte_order order, struct buffer *out)
 /* Converts text to UTF-8 without a byte-order mark and without NUL. The caller frees it. */
 char *utf8_from(struct text bytes);
 
-/* Reads a file of up to 4 MiB and converts it like utf8_from. Returns NULL and sets errno if it cannot. */
+/* Reads a file of up to 4 MiB and converts it like utf8_from. Returns nullptr and sets errno if it cannot. */
 char *utf8_from_file(const char *path);
 
 #endif

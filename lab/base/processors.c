@@ -13,10 +13,10 @@
 static double read_numbers(const char *path, double *second)
 {
     char *text = utf8_from_file(path);
-    char *end = NULL;
-    double first = text != NULL ? strtod(text, &end) : 0;
+    char *end = nullptr;
+    double first = text != nullptr ? strtod(text, &end) : 0;
 
-    *second = text != NULL ? strtod(end, NULL) : 0;
+    *second = text != nullptr ? strtod(end, nullptr) : 0;
     free(text);
     return first;
 }
@@ -42,7 +42,7 @@ static double lowest_quota(char *line)
 {
     double lowest = NO_QUOTA;
 
-    for (char *slash = strrchr(line, '/'); slash != NULL; slash = strrchr(line, '/')) {
+    for (char *slash = strrchr(line, '/'); slash != nullptr; slash = strrchr(line, '/')) {
         lowest = MIN(lowest, quota_of(strchr(line, '/')));
         *slash = '\0';
     }
@@ -56,7 +56,7 @@ int processors_available(int most)
     double count = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
 
     count = MIN(count, quota_of(""));
-    for (char *rest = groups, *line; (line = strsep(&rest, "\n")) != NULL;) {
+    for (char *rest = groups, *line; (line = strsep(&rest, "\n")) != nullptr;) {
         count = MIN(count, lowest_quota(line));
     }
     free(groups);

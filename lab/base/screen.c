@@ -24,7 +24,7 @@ void screen_open(struct screen *screen, FILE *output, size_t used_rows)
         return;
     }
     FILE *draft = open_memstream(&screen->draft, &screen->draft_length);
-    if (draft != NULL) {
+    if (draft != nullptr) {
         screen->out = draft;
         screen->terminal = output;
         screen->columns = size.columns;
@@ -34,7 +34,7 @@ void screen_open(struct screen *screen, FILE *output, size_t used_rows)
 
 size_t screen_offset(const struct screen *screen)
 {
-    return screen->terminal != NULL ? (size_t)ftell(screen->out) : 0;
+    return screen->terminal != nullptr ? (size_t)ftell(screen->out) : 0;
 }
 
 /* A colour, such as "\x1b[31m", takes no room. */
@@ -106,10 +106,10 @@ static size_t count_lines(const struct screen *screen, struct screen_span span)
 
 void screen_close(struct screen *screen)
 {
-    struct omissions omitted = {0};
-    struct buffer text = {0};
+    struct omissions omitted = {};
+    struct buffer text = {};
 
-    if (screen->terminal == NULL) {
+    if (screen->terminal == nullptr) {
         return;
     }
     fclose(screen->out);

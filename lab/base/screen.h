@@ -17,7 +17,7 @@ struct screen {
 
     /* Private. */
 
-    FILE *terminal; /* NULL if `out` is the real output */
+    FILE *terminal; /* nullptr if `out` is the real output */
     char *draft;
     size_t draft_length;
     size_t columns, rows; /* that the draft may fill */

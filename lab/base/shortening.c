@@ -71,7 +71,7 @@ static void add_extract(struct buffer *out, const struct shortening *shortening,
 
 static bool fits(const struct shortening *shortening, struct extract extract, size_t columns)
 {
-    struct buffer trial = {0};
+    struct buffer trial = {};
 
     add_extract(&trial, shortening, extract);
     size_t width = text_width(buffer_text(&trial));

@@ -28,11 +28,11 @@ static int count_runnable(void)
     FILE *file = fopen("/proc/loadavg", "re");
     char count[16] = "";
 
-    if (file != NULL) {
+    if (file != nullptr) {
         (void)!fscanf(file, "%*s %*s %*s %15[0-9]", count); /* three averages, then "runnable/all" */
         fclose(file);
     }
-    return (int)strtol(count, NULL, 10);
+    return (int)strtol(count, nullptr, 10);
 }
 
 /* The factor by which that many processes stretch a wait. */

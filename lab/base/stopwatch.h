@@ -3,7 +3,6 @@
 #ifndef ORDEM_STOPWATCH_H
 #define ORDEM_STOPWATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* After this long, a wait ends without a result, however little of it has counted. */

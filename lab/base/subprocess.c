@@ -22,7 +22,7 @@ static bool is_changed(const char *variable, const char *const *changes)
 {
     size_t length = strcspn(variable, "=");
 
-    for (; changes != NULL && *changes != NULL; changes++) {
+    for (; changes != nullptr && *changes != nullptr; changes++) {
         if (strcspn(*changes, "=") == length && strncmp(*changes, variable, length) == 0) {
             return true;
         }
@@ -30,24 +30,24 @@ static bool is_changed(const char *variable, const char *const *changes)
     return false;
 }
 
-/* Returns the variables of the program, with NULL at the end. The caller frees only the array. */
+/* Returns the variables of the program, with nullptr at the end. The caller frees only the array. */
 static char **list_variables(const char *const *changes)
 {
-    char **variables = NULL;
+    char **variables = nullptr;
     size_t count = 0;
     size_t capacity = 0;
 
-    for (char **inherited = environ; *inherited != NULL; inherited++) {
+    for (char **inherited = environ; *inherited != nullptr; inherited++) {
         if (!is_changed(*inherited, changes)) {
             *memory_add(variables, count, capacity) = *inherited;
         }
     }
-    for (; changes != NULL && *changes != NULL; changes++) {
-        if (strchr(*changes, '=') != NULL) {
+    for (; changes != nullptr && *changes != nullptr; changes++) {
+        if (strchr(*changes, '=') != nullptr) {
             *memory_add(variables, count, capacity) = (char *)*changes;
         }
     }
-    *memory_add(variables, count, capacity) = NULL;
+    *memory_add(variables, count, capacity) = nullptr;
     return variables;
 }
 
@@ -81,10 +81,10 @@ static int start(const struct subprocess *subprocess, int pipe_input, pid_t *chi
     posix_spawn_file_actions_init(&actions);
     redirect(&actions, STDOUT_FILENO, subprocess->output, pipe_input);
     redirect(&actions, STDERR_FILENO, subprocess->errors, pipe_input);
-    if (subprocess->folder != NULL) {
+    if (subprocess->folder != nullptr) {
         posix_spawn_file_actions_addchdir_np(&actions, subprocess->folder);
     }
-    int reason = posix_spawnp(child, arguments[0], &actions, NULL, arguments, variables);
+    int reason = posix_spawnp(child, arguments[0], &actions, nullptr, arguments, variables);
     posix_spawn_file_actions_destroy(&actions);
     free(variables);
     return reason;
@@ -128,7 +128,7 @@ int subprocess_run(const struct subprocess *subprocess)
     int ends[2];
     pid_t child;
 
-    assert(!captures || subprocess->captured != NULL);
+    assert(!captures || subprocess->captured != nullptr);
     int reason = pipe_open(ends);
     if (reason != 0) {
         return -reason;

@@ -7,8 +7,8 @@
 
 #define SUBPROCESS_SIGNALLED 128 /* as in a shell, the status after signal n is 128 + n */
 
-/* A list of strings that ends with NULL, and lives until the end of the enclosing block. */
-#define LIST_OF(...) ((const char *const[]){__VA_ARGS__, NULL})
+/* A list of strings that ends with nullptr, and lives until the end of the enclosing block. */
+#define LIST_OF(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 /* Where the program's standard output or standard error goes. */
 enum subprocess_stream {

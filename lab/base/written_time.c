@@ -18,7 +18,7 @@ struct reader {
 
 /* ---- the time of day ---- */
 
-/* Returns the start of the first "9:51" or "21h51", or NULL. */
+/* Returns the start of the first "9:51" or "21h51", or nullptr. */
 static char *find_clock(char *text)
 {
     for (char *at = text; *at != '\0';) {
@@ -30,7 +30,7 @@ static char *find_clock(char *text)
         }
         at += digits > 0 ? digits : 1;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the text after the decimals. */
@@ -46,17 +46,17 @@ static const char *read_fraction(const char *at, int *microsecond)
     return at;
 }
 
-/* Returns the text after the time of day, or NULL. */
+/* Returns the text after the time of day, or nullptr. */
 static const char *read_clock(const char *text, struct written_time *time)
 {
-    struct tm clock = {0};
+    struct tm clock = {};
     const char *end = strptime(text, strpbrk(text, ":h")[0] == ':' ? "%H:%M" : "%Hh%M", &clock);
 
-    if (end != NULL && *end == ':') {
+    if (end != nullptr && *end == ':') {
         end = strptime(end, ":%S", &clock);
     }
-    if (end == NULL || isdigit((unsigned char)*end)) {
-        return NULL;
+    if (end == nullptr || isdigit((unsigned char)*end)) {
+        return nullptr;
     }
     time->hour = clock.tm_hour;
     time->minute = clock.tm_min;
@@ -116,10 +116,10 @@ static void read_word(struct reader *reader, struct text word)
     }
 }
 
-/* Reads "-03", "-0300" or "-03:00". Returns the text after it, or NULL. */
+/* Reads "-03", "-0300" or "-03:00". Returns the text after it, or nullptr. */
 static const char *read_offset(struct written_time *time, const char *at)
 {
-    struct tm zone = {0};
+    struct tm zone = {};
     const char *end = strptime(at, "%z", &zone);
 
     time->zone = ZONE_KNOWN;
@@ -127,15 +127,15 @@ static const char *read_offset(struct written_time *time, const char *at)
     return end;
 }
 
-/* Returns the text after the number, or NULL. */
+/* Returns the text after the number, or nullptr. */
 static const char *read_number(struct reader *reader, const char *at)
 {
     size_t digits = strspn(at, DIGITS);
 
     if (digits > 4 || reader->count == COUNT_OF(reader->numbers)) {
-        return NULL;
+        return nullptr;
     }
-    reader->numbers[reader->count++] = (int)strtol(at, NULL, 10);
+    reader->numbers[reader->count++] = (int)strtol(at, nullptr, 10);
     return at + digits;
 }
 
@@ -155,7 +155,7 @@ static bool read_pieces(struct reader *reader, const char *text)
         } else {
             at++;
         }
-        if (at == NULL) {
+        if (at == nullptr) {
             return false;
         }
     }
@@ -208,7 +208,7 @@ bool written_time_read(struct text text, struct written_time *time)
     struct reader reader = {time};
     char lower[TEXT_MAX];
 
-    *time = (struct written_time){0};
+    *time = (struct written_time){};
     text_copy(lower, sizeof lower, text);
     lower[strcspn(lower, "[(=")] = '\0'; /* the name of a zone, or Go's monotonic time, follows the offset */
     for (char *at = lower; *at != '\0'; at++) {
@@ -216,8 +216,8 @@ bool written_time_read(struct text text, struct written_time *time)
     }
 
     char *clock = find_clock(lower);
-    const char *after = clock != NULL ? read_clock(clock, time) : NULL;
-    if (after == NULL) {
+    const char *after = clock != nullptr ? read_clock(clock, time) : nullptr;
+    if (after == nullptr) {
         return false;
     }
     struct text attached = word_at(after); /* the Z of 10:00:01Z */

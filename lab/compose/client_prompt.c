@@ -25,7 +25,7 @@ struct node {
  */
 static void list_nodes(const char *folder, const struct part_plan *plan, struct buffer *list)
 {
-    struct arguments nodes = {0};
+    struct arguments nodes = {};
     char room[PATH_MAX];
 
     if (plan->users != USERS_GRPC) {
@@ -35,21 +35,21 @@ static void list_nodes(const char *folder, const struct part_plan *plan, struct 
     manifest_read_nodes(folder, &nodes);
     for (size_t i = 0; i < nodes.count; i++) {
         const char *target = manifest_find_target(folder, plan, nodes.items[i], room);
-        buffer_add_format(list, "%s=%s ", nodes.items[i], target != NULL ? target : "");
+        buffer_add_format(list, "%s=%s ", nodes.items[i], target != nullptr ? target : "");
     }
     arguments_free(&nodes);
 }
 
-/* `wanted` is the name of a node or of its container. NULL selects the first node. */
+/* `wanted` is the name of a node or of its container. nullptr selects the first node. */
 static int find_node(struct text list, const char *wanted, struct node *node, struct error *error)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
 
     for (struct text rest = list; rest.length > 0;) {
         struct text entry = text_take(&rest, ' ');
         text_copy(node->name, sizeof node->name, text_take(&entry, '='));
         text_copy(node->address, sizeof node->address, entry);
-        if (wanted == NULL || strcmp(node->name, wanted) == 0 || text_is(text_take(&entry, ':'), wanted)) {
+        if (wanted == nullptr || strcmp(node->name, wanted) == 0 || text_is(text_take(&entry, ':'), wanted)) {
             buffer_free(&names);
             return 0;
         }
@@ -68,10 +68,10 @@ static int add_target(struct arguments *words, const struct part_plan *plan, con
                       struct error *error)
 {
     const char *folder = group_log_folder(error);
-    struct buffer list = {0};
-    struct node node = {0};
+    struct buffer list = {};
+    struct node node = {};
 
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return error->code;
     }
     list_nodes(folder, plan, &list);
@@ -88,32 +88,32 @@ static int add_target(struct arguments *words, const struct part_plan *plan, con
     return 0;
 }
 
-/* `given` ends with NULL. The clients of Paxos and the chat find a server themselves. */
+/* `given` ends with nullptr. The clients of Paxos and the chat find a server themselves. */
 static int add_arguments(struct arguments *words, const struct part_plan *plan, char **given,
                          struct error *error)
 {
-    const char *node = given[0] != NULL && given[0][0] != '-' ? given[0] : NULL;
+    const char *node = given[0] != nullptr && given[0][0] != '-' ? given[0] : nullptr;
 
-    if (node != NULL && part_is_paxos(plan) && text_is_one_of(text_of(node), PAXOS_COMMANDS)) {
+    if (node != nullptr && part_is_paxos(plan) && text_is_one_of(text_of(node), PAXOS_COMMANDS)) {
         arguments_add(words, (const char *const *)given);
         return 0;
     }
     arguments_add(words, LIST_OF("client"));
-    if ((node != NULL || plan->users == USERS_GRPC) && add_target(words, plan, node, error) != 0) {
+    if ((node != nullptr || plan->users == USERS_GRPC) && add_target(words, plan, node, error) != 0) {
         return error->code;
     }
-    arguments_add(words, (const char *const *)(node != NULL ? given + 1 : given));
+    arguments_add(words, (const char *const *)(node != nullptr ? given + 1 : given));
     return 0;
 }
 
 int client_prompt_command(int argc, char **argv)
 {
-    const struct part_plan *plan = argc > 1 ? part_plan_find(argv[1]) : NULL;
-    struct arguments words = {0};
+    const struct part_plan *plan = argc > 1 ? part_plan_find(argv[1]) : nullptr;
+    struct arguments words = {};
     struct error error;
     char program[PATH_MAX];
 
-    if (plan == NULL || plan->users == USERS_TYPE) {
+    if (plan == nullptr || plan->users == USERS_TYPE) {
         error_set(&error, ERROR_CONFIG, "usage: lab client PART [NODE] [OPTION…]");
     } else if (run_find_program(plan, program, sizeof program, &error) == 0) {
         arguments_add(&words, LIST_OF(program));

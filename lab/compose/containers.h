@@ -32,7 +32,7 @@ struct containers {
     struct race race;
     enum run_experiment experiment;
     bool was_refused;                    /* the follower answered the third write with an error */
-    const char *old_leader, *new_leader; /* of a failover; the new one is NULL if none was elected */
+    const char *old_leader, *new_leader; /* of a failover; the new one is nullptr if none was elected */
 
     /* Private. */
 

@@ -23,7 +23,7 @@ static unsigned depth_in_clone(void)
     char here[PATH_MAX];
     unsigned depth = 0;
 
-    if (!run_find_sources(clone, sizeof clone) || getcwd(here, sizeof here) == NULL) {
+    if (!run_find_sources(clone, sizeof clone) || getcwd(here, sizeof here) == nullptr) {
         return 0;
     }
     struct text below = text_of(here);
@@ -47,7 +47,7 @@ static bool climbs_out_of_clone(const char *path)
 
 bool host_path_is_hidden(const char *path)
 {
-    if (config_text("ORDEM_IMAGE", NULL) == NULL || access(path, F_OK) == 0) {
+    if (config_text("ORDEM_IMAGE", nullptr) == nullptr || access(path, F_OK) == 0) {
         return false;
     }
     return is_absolute(path) || climbs_out_of_clone(path);

@@ -2,8 +2,6 @@
 #ifndef ORDEM_HOST_PATH_H
 #define ORDEM_HOST_PATH_H
 
-#include <stdbool.h>
-
 /* True in one of Ordem's images, if the path leads out of the mounted clone and the container lacks it. */
 bool host_path_is_hidden(const char *path);
 

@@ -20,8 +20,8 @@
 
 int manifest_write(const char *folder, const struct arguments *members, struct error *error)
 {
-    struct buffer names = {0};
-    struct buffer checksums = {0};
+    struct buffer names = {};
+    struct buffer checksums = {};
 
     for (size_t i = 0; i < members->count; i++) {
         buffer_add_format(&names, "%s\n", members->items[i]);
@@ -45,8 +45,8 @@ static void add_names(struct arguments *names, struct text list)
     char *copy = memory_copy_text(list.bytes, list.length);
     char *rest;
 
-    for (char *name = strtok_r(copy, SEPARATORS, &rest); name != NULL;
-         name = strtok_r(NULL, SEPARATORS, &rest)) {
+    for (char *name = strtok_r(copy, SEPARATORS, &rest); name != nullptr;
+         name = strtok_r(nullptr, SEPARATORS, &rest)) {
         arguments_add(names, LIST_OF(name));
     }
     free(copy);
@@ -54,7 +54,7 @@ static void add_names(struct arguments *names, struct text list)
 
 void manifest_read_members(const char *folder, struct arguments *members)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
 
     file_read(PATH_OF("%s/" MEMBERS_FILE, folder), FILE_MAX, &names);
     add_names(members, buffer_text(&names));
@@ -80,8 +80,8 @@ static struct text read_variable(const char *folder, const char *member, const c
 
 void manifest_read_nodes(const char *folder, struct arguments *nodes)
 {
-    struct arguments running = {0};
-    struct buffer content = {0};
+    struct arguments running = {};
+    struct buffer content = {};
 
     group_list_running(folder, &running);
     for (size_t i = 0; i < running.count && nodes->count == 0; i++) {
@@ -103,14 +103,14 @@ static bool are_equal(const struct arguments *one, const struct arguments *other
 
 bool manifest_has_other_nodes(const char *folder, const struct arguments *nodes)
 {
-    struct arguments running = {0};
-    struct buffer content = {0};
+    struct arguments running = {};
+    struct buffer content = {};
     bool has_list = false;
     bool has_same_list = false;
 
     group_list_running(folder, &running);
     for (size_t i = 0; i < running.count && !has_same_list; i++) {
-        struct arguments listed = {0};
+        struct arguments listed = {};
         add_names(&listed, read_variable(folder, running.items[i], "MEMBERS", &content));
         has_list |= listed.count > 0;
         has_same_list = are_equal(&listed, nodes);
@@ -124,14 +124,14 @@ bool manifest_has_other_nodes(const char *folder, const struct arguments *nodes)
 const char *manifest_find_target(const char *folder, const struct part_plan *plan, const char *node,
                                  char room[PATH_MAX])
 {
-    struct buffer content = {0};
+    struct buffer content = {};
 
     if (plan->users == USERS_TYPE) {
         return path_format(room, "%s/%s.fifo", folder, node);
     }
     text_copy(room, PATH_MAX, read_variable(folder, node, "TARGET", &content));
     buffer_free(&content);
-    return room[0] != '\0' ? room : NULL;
+    return room[0] != '\0' ? room : nullptr;
 }
 
 /* ---- the sources ---- */
@@ -140,7 +140,7 @@ static bool has_checksum(const char *path, struct text checksum)
 {
     unsigned char hash[SHA256_DIGEST_LENGTH];
     char digits[2 * sizeof hash + 1];
-    struct buffer content = {0};
+    struct buffer content = {};
 
     file_read(path, FILE_MAX, &content);
     SHA256((const unsigned char *)buffer_string(&content), content.length, hash);
@@ -153,7 +153,7 @@ static bool has_checksum(const char *path, struct text checksum)
 
 void manifest_find_edit(const char *folder, struct buffer *name)
 {
-    struct buffer list = {0};
+    struct buffer list = {};
     char clone[PATH_MAX];
 
     if (!run_find_sources(clone, sizeof clone)) {

@@ -26,7 +26,7 @@ void manifest_read_nodes(const char *folder, struct arguments *nodes);
 /* True if nodes run, and none of them has exactly these names in its MEMBERS. */
 bool manifest_has_other_nodes(const char *folder, const struct arguments *nodes);
 
-/* Returns where a node takes commands: its named pipe, or the address for a client. Returns NULL if it has
+/* Returns where a node takes commands: its named pipe, or the address for a client. Returns nullptr if it has
  * named no address, as in Paxos and the chat. */
 const char *manifest_find_target(const char *folder, const struct part_plan *plan, const char *node,
                                  char room[PATH_MAX]);

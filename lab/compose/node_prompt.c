@@ -84,7 +84,7 @@ static void on_line(struct prompt *prompt, struct text line)
 
 static void show_output(struct node_prompt *session)
 {
-    char *answer = NULL;
+    char *answer = nullptr;
     size_t capacity = 0;
 
     while (group_log_next(&session->group_log)) {
@@ -106,12 +106,12 @@ static int open_session(struct node_prompt *session, struct error *error)
     char fifo[PATH_MAX];
 
     session->folder = group_log_folder(error);
-    if (session->folder == NULL || group_check_member(session->folder, session->node, error) != 0) {
+    if (session->folder == nullptr || group_check_member(session->folder, session->node, error) != 0) {
         return error->code;
     }
     const char *answers = PATH_OF("%s" PROMPT_ANSWERS, fifo_of(session, fifo));
     session->answers = fopen(answers, "re");
-    if (session->answers == NULL) {
+    if (session->answers == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", answers);
     }
     fseeko(session->answers, 0, SEEK_END);
@@ -157,7 +157,7 @@ int node_prompt_command(int argc, char **argv)
     if (code == 0) {
         code = run_session(&session, &error);
     }
-    if (session.answers != NULL) {
+    if (session.answers != nullptr) {
         fclose(session.answers);
     }
     group_log_close(&session.group_log);

@@ -97,7 +97,7 @@ static void add_name(struct column *column, const struct screen *screen,
 {
     const char *leader = readiness_leader(&screen->group->readiness);
     bool is_primary =
-        part_is_chat(screen->group->plan) && leader != NULL && strcmp(leader, replica->name) == 0;
+        part_is_chat(screen->group->plan) && leader != nullptr && strcmp(leader, replica->name) == 0;
 
     column_add(column, STYLE_FAINT,
                text_of(is_primary ? STRING_OF(_("%s (primary)"), leader) : replica->name));
@@ -126,7 +126,7 @@ static void add_winner(struct column *column, const struct screen *screen,
     const char *value = tracker_winner(screen->tracker, replica);
 
     column_add(column, STYLE_STRONG,
-               text_of(value != NULL ? STRING_OF(_("demo1 is %s"), value) : _("demo1 is unchanged")));
+               text_of(value != nullptr ? STRING_OF(_("demo1 is %s"), value) : _("demo1 is unchanged")));
 }
 
 static void add_posts(struct column *column, const struct screen *screen,
@@ -146,13 +146,13 @@ static void print_caption(const struct screen *screen, enum run_experiment exper
     bool is_unexplained = finding == FINDING_UNDELIVERED && containers_count_missing(screen->group) > 0;
     const struct captions *captions = &experiment_captions[is_unexplained ? EXPERIMENT_RACE : experiment];
     enum outcome outcome = finding == FINDING_AGREE ? OUTCOME_HOLDS : OUTCOME_UNKNOWN;
-    struct buffer words = {0};
+    struct buffer words = {};
 
     captions_add_finding(&words, captions, finding, tracker_last_replica(screen->tracker)->name);
     if (finding == captions->failing) {
         outcome = OUTCOME_VIOLATED;
     }
-    if (finding == captions->failing && captions->reason != NULL) {
+    if (finding == captions->failing && captions->reason != nullptr) {
         buffer_add_format(&words, ": %s", _(captions->reason));
     }
     struct outcome_mark mark =
@@ -189,7 +189,7 @@ static void print_heading_of_race(const struct screen *screen)
 {
     const struct race_set *sets = screen->tracker->sets;
     const char *last = tracker_last_replica(screen->tracker)->name;
-    struct buffer heading = {0};
+    struct buffer heading = {};
 
     if (screen->group->race.was_reversed) {
         buffer_add_format(&heading, "%s ", _("The lab stages a race."));
@@ -224,12 +224,12 @@ static void print_race(const struct screen *screen)
 static void print_heading_of_third_write(const struct screen *screen)
 {
     const struct containers *group = screen->group;
-    struct buffer heading = {0};
+    struct buffer heading = {};
 
     if (group->experiment != EXPERIMENT_CRASH) {
         captions_add_heading(&heading, &experiment_captions[group->experiment],
                              screen->tracker->sets[WRITE_THIRD], tracker_last_replica(screen->tracker)->name);
-    } else if (group->new_leader != NULL) {
+    } else if (group->new_leader != nullptr) {
         buffer_add_format(&heading,
                           _("Then a partition isolates the leader, %s, until a majority elects %s "
                             "(failover). A client writes demo2 = C."),
@@ -248,7 +248,7 @@ static void print_third_write(const struct screen *screen)
 
     fputc('\n', page->out);
     print_heading_of_third_write(screen);
-    if (group->experiment == EXPERIMENT_CRASH && group->new_leader == NULL) {
+    if (group->experiment == EXPERIMENT_CRASH && group->new_leader == nullptr) {
         print_finding(page, OUTCOME_UNKNOWN,
                       _("the lab timed out waiting for the election of another leader"));
         return;
@@ -277,7 +277,7 @@ static void print_verdicts(const struct page *page, const struct report *report)
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         const struct verdict *verdict = &judgement->verdicts[g];
         size_t width = strlen(GAP "x ") + text_width(text_of(guarantee_title(g)));
-        if (verdict->not_applicable || luck_remark(report, g) != NULL) {
+        if (verdict->not_applicable || luck_remark(report, g) != nullptr) {
             continue;
         }
         if (column + width >= page->width) {

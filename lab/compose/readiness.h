@@ -35,7 +35,7 @@ void readiness_add(struct readiness *readiness, const struct group_log *log);
 /* A member that has lost its connection to RabbitMQ is starting again. */
 enum member_state readiness_of(const struct readiness *readiness, size_t member);
 
-/* Returns the first member that is down and whose name begins with `prefix`, or NULL. */
+/* Returns the first member that is down and whose name begins with `prefix`, or nullptr. */
 const char *readiness_find_dead(const struct readiness *readiness, const char *prefix);
 
 /* Returns the latest warning or error of the members in this state, as a line of the log. It is empty if they
@@ -59,7 +59,7 @@ bool readiness_lacks_majority(const struct readiness *readiness);
 /* False while a member that runs may still log the commands of an earlier start. */
 bool readiness_has_caught_up(const struct readiness *readiness);
 
-/* The winner of the latest election if it is still ready, or NULL. */
+/* The winner of the latest election if it is still ready, or nullptr. */
 const char *readiness_leader(const struct readiness *readiness);
 
 /* True if there is such a leader, or if the part elects no leader. */

@@ -11,9 +11,9 @@
 
 static void type(struct writer *writer, const char *line)
 {
-    if (writer->fifo != NULL) {
+    if (writer->fifo != nullptr) {
         (void)line_fifo_send(writer->fifo, text_of(line),
-                             NULL); /* the screen reports a write that is missing */
+                             nullptr); /* the screen reports a write that is missing */
     } else {
         child_type(&writer->client, text_of(STRING_OF("%s\n", line)));
     }
@@ -41,14 +41,14 @@ static int start_client(struct writer *writer, uv_loop_t *loop, const struct wri
 {
     const char *name = STRING_OF("demo-%c", 'a' + options->number);
     bool is_chat = part_is_chat(options->plan);
-    struct environment environment = {0};
+    struct environment environment = {};
     const struct child_options child = {.environment = &environment,
                                         .output = options->answers,
                                         .flags = O_APPEND};
     char program[PATH_MAX];
-    const char *words[] = {program, "client", NULL, NULL, NULL};
+    const char *words[] = {program, "client", nullptr, nullptr, nullptr};
 
-    if (options->target != NULL) {
+    if (options->target != nullptr) {
         words[2] = "--target";
         words[3] = options->target;
     }

@@ -9,8 +9,9 @@
 
 struct writer_options {
     const struct part_plan *plan;
-    unsigned number;    /* from 0 */
-    const char *target; /* the client's --target, or the node's pipe; NULL: the environment names the group */
+    unsigned number; /* from 0 */
+    const char
+        *target; /* the client's --target, or the node's pipe; nullptr: the environment names the group */
     const char *answers; /* the file to which the client's output is appended */
 };
 

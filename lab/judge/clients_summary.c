@@ -49,7 +49,7 @@ static bool is_successful_answer(const struct history *history, const struct eve
         return false;
     }
     const struct operation *operation = history_operation_of(history, event->command);
-    return operation != NULL && operation->status == OPERATION_OK;
+    return operation != nullptr && operation->status == OPERATION_OK;
 }
 
 struct silence history_find_silence(const struct history *history, int64_t from_us, int64_t to_us)

@@ -52,7 +52,7 @@ struct failover {
     /* The commands that were sent between the kill and the restart: */
     uint64_t sent, answered;
     int64_t back_us;                /* the time after the kill from which all of them succeeded, or -1 */
-    const struct operation *failed; /* the first of them that did not succeed, or NULL */
+    const struct operation *failed; /* the first of them that did not succeed, or nullptr */
     bool was_answering;             /* a command succeeded before the kill */
     bool served;                    /* the clients got the answers that the promise requires */
 
@@ -60,8 +60,8 @@ struct failover {
     uint64_t missing; /* acknowledged commands that live replicas lack */
     const struct operation *first_missing;
     uint64_t losses;              /* `missing`, plus the violations of convergence and delivery */
-    const struct verdict *broken; /* a violated verdict that counts for this test, or NULL */
-    const struct verdict *doubt;  /* an unknown verdict that counts for this test, or NULL */
+    const struct verdict *broken; /* a violated verdict that counts for this test, or nullptr */
+    const struct verdict *doubt;  /* an unknown verdict that counts for this test, or nullptr */
 };
 
 /* A command sent this shortly before the restart may be answered after it. A failover test that expects
@@ -118,7 +118,7 @@ static void add_request(struct failover *failover, const struct operation *reque
         return;
     }
     failover->back_us = -1;
-    if (failover->failed == NULL || sent_us < history_time(history, failover->failed->invoke)) {
+    if (failover->failed == nullptr || sent_us < history_time(history, failover->failed->invoke)) {
         failover->failed = request;
     }
 }
@@ -137,7 +137,7 @@ static void count_missing(struct failover *failover, uint32_t process)
         bool acknowledged = operation->status == OPERATION_OK && command_overwrites(command);
         if (!acknowledged || command_is_in_state(command, history->processes[process].installed) ||
             history_delivery(history, process, operation->command) != HISTORY_NONE ||
-            history_lost_link_of(history, process, operation->command) != NULL) {
+            history_lost_link_of(history, process, operation->command) != nullptr) {
             continue;
         }
         if (failover->missing == 0) {
@@ -186,8 +186,8 @@ static void find_losses(struct failover *failover, const struct verdict *verdict
 static void describe_kill(const struct failover *failover, const struct part_plan *plan,
                           struct buffer *explanation)
 {
-    bool is_first = plan->first_alias != NULL && text_is(failover->target, "node1");
-    bool is_elected = plan->leader_alias != NULL && failover->coordinator;
+    bool is_first = plan->first_alias != nullptr && text_is(failover->target, "node1");
+    bool is_elected = plan->leader_alias != nullptr && failover->coordinator;
     char seconds[WORDS_NUMBER_MAX];
 
     buffer_add_text(explanation, failover->target);
@@ -232,12 +232,12 @@ static void describe_service(const struct failover *failover, struct silence sil
 
 static void describe_losses(const struct failover *failover, struct buffer *explanation)
 {
-    const struct verdict *verdict = failover->broken != NULL ? failover->broken : failover->doubt;
+    const struct verdict *verdict = failover->broken != nullptr ? failover->broken : failover->doubt;
 
     if (failover->missing > 0) {
         buffer_add_string(explanation, _("In the end, a replica lacks an acknowledged write: "));
         describe_command(explanation, failover->history, failover->first_missing->command);
-    } else if (verdict != NULL) {
+    } else if (verdict != nullptr) {
         buffer_add_string(explanation, _("The result: "));
         buffer_add_text(explanation, buffer_text(verdict->explanation.length > 0 ? &verdict->explanation
                                                                                  : &verdict->finding));
@@ -251,19 +251,19 @@ static void describe_losses(const struct failover *failover, struct buffer *expl
 static void cite_failover(const struct failover *failover, struct verdict *verdict)
 {
     verdict_cite(verdict, failover->kill);
-    if (!failover->served && failover->failed != NULL) {
+    if (!failover->served && failover->failed != nullptr) {
         verdict_cite(verdict, failover->failed->invoke, failover->failed->complete);
     }
     verdict_cite(verdict, failover->restart);
     if (failover->missing > 0) {
         verdict_cite(verdict, failover->first_missing->complete);
-    } else if (failover->broken != NULL) {
+    } else if (failover->broken != nullptr) {
         verdict_cite_lines(verdict, failover->broken->evidence, failover->broken->evidence_count);
     }
 }
 
 /* Missing answers break a promise only if the kill caused them. Returns the reason why the machine may be the
- * cause, or NULL. */
+ * cause, or nullptr. */
 static const char *suspect_machine(const struct failover *failover, const struct run_options *run)
 {
     if (!failover->coordinator && !failover->was_answering) {
@@ -272,7 +272,7 @@ static const char *suspect_machine(const struct failover *failover, const struct
     if (run_expects_answers(run) && run->was_slow) {
         return _("some commands got no answer, but the machine delayed the members at that time");
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool incarnation_has_key(const struct history *history, const struct incarnation *incarnation,
@@ -301,17 +301,17 @@ static bool rewrites_all_keys(const struct history *history, const struct incarn
 
 /* Equal replicas show a recovery only if the killed replica had something to lose. On a busy machine, the
  * kill may come before its first delivery. Or the broker may still hold all that it delivered, because its
- * acknowledgements were late. Returns the reason why the replica may have survived by luck, or NULL. */
+ * acknowledgements were late. Returns the reason why the replica may have survived by luck, or nullptr. */
 static const char *suspect_luck(const struct failover *failover, const struct run_options *run)
 {
     const struct history *history = failover->history;
 
     if (failover->coordinator || failover->process == HISTORY_NONE) {
-        return NULL;
+        return nullptr;
     }
     const struct process *killed = &history->processes[failover->process];
     if (killed->role != ROLE_REPLICA) {
-        return NULL;
+        return nullptr;
     }
     if (killed->incarnations[0].delivery_count == 0) {
         return _("the killed replica had delivered nothing yet, so it had nothing to lose: run again");
@@ -322,7 +322,7 @@ static const char *suspect_luck(const struct failover *failover, const struct ru
         return _("after its restart, the killed replica received a write for each key that it had lost, so "
                  "it had nothing to recover");
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true if the end of the run left open whether all commands arrive. */
@@ -331,7 +331,7 @@ static bool ended_cut_off(const struct history *history, const struct judgement 
     return history->lost_link_count > 0 && judgement->verdicts[GUARANTEE_DELIVERY].outcome == OUTCOME_UNKNOWN;
 }
 
-/* Returns the reason why the failover test shows nothing, or NULL. */
+/* Returns the reason why the failover test shows nothing, or nullptr. */
 static const char *measure_failover(struct failover *failover, const struct run_options *run,
                                     const struct judgement *judgement)
 {
@@ -354,7 +354,7 @@ static const char *measure_failover(struct failover *failover, const struct run_
         return _("no command was sent while the member was down");
     }
     if (failover->losses > 0) {
-        return NULL;
+        return nullptr;
     }
     if (ended_cut_off(failover->history, judgement)) {
         return _("a member stopped while it was cut off from its broker or its peers: run again");
@@ -374,12 +374,12 @@ const char *failover_judge(const struct run_options *run, const struct history *
     const char *reason = measure_failover(&failover, run, judgement);
 
     *verdict = (struct verdict){.outcome = OUTCOME_UNKNOWN};
-    if (reason == NULL) {
+    if (reason == nullptr) {
         uint64_t unanswered = failover.served ? 0 : failover.sent - failover.answered;
         verdict->count = failover.losses + unanswered;
         if (verdict->count > 0) {
             verdict->outcome = OUTCOME_VIOLATED;
-        } else if (failover.doubt == NULL) {
+        } else if (failover.doubt == nullptr) {
             verdict->outcome = OUTCOME_HOLDS;
         }
         describe_kill(&failover, part_plan_find(run->part), &verdict->explanation);

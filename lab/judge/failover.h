@@ -6,7 +6,7 @@
 #include "lab/base/plan/run_options.h"
 #include "lab/judge/judge.h"
 
-/* Fills the verdict; the caller frees its explanation. Returns NULL, or the reason why the failover test
+/* Fills the verdict; the caller frees its explanation. Returns nullptr, or the reason why the failover test
  * shows nothing. */
 const char *failover_judge(const struct run_options *run, const struct history *history,
                            const struct judgement *judgement, struct verdict *verdict);

@@ -20,7 +20,7 @@ static int compare_rounds(const void *a, const void *b)
     return history_compare_events(&first->event, &second->event);
 }
 
-/* The lines of one round. A missing line is NULL. */
+/* The lines of one round. A missing line is nullptr. */
 struct clock_round {
     const struct clock_record *summary;        /* the coordinator's line */
     const struct clock_record *ahead, *behind; /* the extremes of the corrected clocks */
@@ -30,7 +30,7 @@ struct clock_round {
 static struct clock_round read_round(const struct clock_record **next, const struct clock_record *end)
 {
     const struct clock_record *first = *next;
-    struct clock_round round = {0};
+    struct clock_round round = {};
 
     while (*next < end && (*next)->epoch == first->epoch && (*next)->round == first->round) {
         const struct clock_record *clock = (*next)++;
@@ -38,10 +38,10 @@ static struct clock_round read_round(const struct clock_record **next, const str
             round.summary = clock;
             continue;
         }
-        if (round.ahead == NULL || clock->after_ms > round.ahead->after_ms) {
+        if (round.ahead == nullptr || clock->after_ms > round.ahead->after_ms) {
             round.ahead = clock;
         }
-        if (round.behind == NULL || clock->after_ms < round.behind->after_ms) {
+        if (round.behind == nullptr || clock->after_ms < round.behind->after_ms) {
             round.behind = clock;
         }
     }
@@ -62,8 +62,8 @@ void judge_clocks(struct judging *judging, struct verdict *verdict)
     qsort(clocks, history->clock_count, sizeof *clocks, compare_rounds);
     for (const struct clock_record *next = clocks; next < clocks + history->clock_count;) {
         struct clock_round round = read_round(&next, clocks + history->clock_count);
-        omits_corrections |= history->has_screens && round.summary != NULL && round.ahead == NULL;
-        if (round.summary == NULL || round.ahead == NULL || round.behind == NULL) {
+        omits_corrections |= history->has_screens && round.summary != nullptr && round.ahead == nullptr;
+        if (round.summary == nullptr || round.ahead == nullptr || round.behind == nullptr) {
             continue;
         }
         rounds++;

@@ -122,8 +122,8 @@ void judge_one_primary(struct judging *judging, struct verdict *verdict)
 
     for (size_t i = 0; i < count; i++) {
         size_t before = count_before(acks, count, history_time(history, acks[i].accepted));
-        const struct acknowledgement *newer = before > 0 ? &acks[acks[before - 1].highest] : NULL;
-        if (newer == NULL || newer->epoch <= acks[i].epoch) {
+        const struct acknowledgement *newer = before > 0 ? &acks[acks[before - 1].highest] : nullptr;
+        if (newer == nullptr || newer->epoch <= acks[i].epoch) {
             continue;
         }
         if (!history_is_before(history, newer->reply, acks[i].accepted)) {

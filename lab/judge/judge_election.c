@@ -129,7 +129,7 @@ static bool ends_in_shutdown(const struct election *election)
 static void doubt_unless_settled(const struct election *election, struct verdict *verdict)
 {
     const struct history *history = election->history;
-    const char *reason = NULL;
+    const char *reason = nullptr;
 
     if (verdict->count == 0 || history->trusted) {
         return;
@@ -146,7 +146,7 @@ static void doubt_unless_settled(const struct election *election, struct verdict
         return;
     }
     struct buffer explanation = verdict->explanation;
-    verdict->explanation = (struct buffer){0};
+    verdict->explanation = (struct buffer){};
     verdict_doubt_that(verdict, reason, the_text(buffer_text(&explanation)));
     buffer_free(&explanation);
 }
@@ -295,7 +295,7 @@ void judge_highest_leads(struct judging *judging, struct verdict *verdict)
     const struct history *history = judging->history;
     const struct election election = election_of(history);
     uint32_t highest = find_highest(&election);
-    struct text without_log = {0}; /* a leader that has no log */
+    struct text without_log = {}; /* a leader that has no log */
     bool led = false;
 
     if (history->about_commands) { /* Raft, for example, does not prefer the highest node */

@@ -39,7 +39,7 @@ static void end_with_incarnation(const struct history *history, const struct inc
 static void add_visits(const struct history *history, const struct incarnation *incarnation,
                        struct visits *visits)
 {
-    struct visit *open = NULL;
+    struct visit *open = nullptr;
 
     for (size_t i = 0; i < incarnation->event_count; i++) {
         uint32_t number = incarnation->events[i];
@@ -47,12 +47,12 @@ static void add_visits(const struct history *history, const struct incarnation *
         if (event->kind == history_entry_kind(history)) {
             open = memory_add(visits->items, visits->count, visits->capacity);
             *open = (struct visit){event->wall_us, number, number, HISTORY_NONE};
-        } else if (event->kind == EVENT_LEAVE && open != NULL) {
+        } else if (event->kind == EVENT_LEAVE && open != nullptr) {
             open->inside = open->outside = number;
-            open = NULL;
+            open = nullptr;
         }
     }
-    if (open != NULL && !history->trusted) {
+    if (open != nullptr && !history->trusted) {
         end_with_incarnation(history, incarnation, open);
     }
 }
@@ -116,13 +116,13 @@ static void compare_visits(const struct visits *visits, struct verdict *verdict)
 {
     const struct history *history = verdict->history;
     uint32_t *latest = names_new_none(history->process_count); /* by process: an index in `visits` */
-    const struct visit *unclear_earlier = NULL;                /* the first pair that may overlap */
-    const struct visit *unclear_later = NULL;
+    const struct visit *unclear_earlier = nullptr;             /* the first pair that may overlap */
+    const struct visit *unclear_later = nullptr;
 
     for (uint32_t i = 0; i < visits->count; i++) {
         const struct visit *visit = &visits->items[i];
         uint32_t process = history->events[visit->enter].process;
-        const struct visit *inside = NULL;
+        const struct visit *inside = nullptr;
         for (uint32_t p = 0; p < history->process_count; p++) {
             if (p == process || latest[p] == HISTORY_NONE) {
                 continue;
@@ -130,18 +130,18 @@ static void compare_visits(const struct visits *visits, struct verdict *verdict)
             const struct visit *other = &visits->items[latest[p]];
             if (overlaps(history, other, visit)) {
                 inside = other;
-            } else if (unclear_earlier == NULL && !ended_before(history, other, visit)) {
+            } else if (unclear_earlier == nullptr && !ended_before(history, other, visit)) {
                 unclear_earlier = other;
                 unclear_later = visit;
             }
         }
-        if (inside != NULL && verdict_break(verdict)) {
+        if (inside != nullptr && verdict_break(verdict)) {
             explain_overlap(verdict, inside, visit);
         }
         latest[process] = i;
     }
     free(latest);
-    if (verdict->count == 0 && unclear_earlier != NULL) {
+    if (verdict->count == 0 && unclear_earlier != nullptr) {
         doubt_overlap(verdict, unclear_earlier, unclear_later);
     }
 }
@@ -149,7 +149,7 @@ static void compare_visits(const struct visits *visits, struct verdict *verdict)
 void judge_exclusion(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
-    struct visits visits = {0};
+    struct visits visits = {};
 
     for (size_t i = 0; i < history->incarnation_count && history->about_exclusion; i++) {
         add_visits(history, &history->incarnations[i], &visits);

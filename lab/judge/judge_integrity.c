@@ -127,8 +127,8 @@ static void find_refusals(const struct history *history, bool *is_settled)
     for (uint32_t e = 0; e < history->event_count; e++) {
         const struct event *line = &history->events[e];
         const struct command_record *command =
-            line->command != HISTORY_NONE ? &history->commands[line->command] : NULL;
-        if (command == NULL || !command->is_refused || command->delivery == HISTORY_NONE) {
+            line->command != HISTORY_NONE ? &history->commands[line->command] : nullptr;
+        if (command == nullptr || !command->is_refused || command->delivery == HISTORY_NONE) {
             continue;
         }
         bool is_as_delivered = commands_have_same_fields(history_command_at(history, e),

@@ -9,7 +9,7 @@
 struct key_access {
     int64_t order; /* sorts by key, then by time */
     uint32_t command, key;
-    const struct operation *request; /* NULL for a write that no client logged */
+    const struct operation *request; /* nullptr for a write that no client logged */
     struct register_operation operation;
 };
 
@@ -37,10 +37,10 @@ struct read_check {
 static uint32_t *list_moments(const struct history *history)
 {
     uint32_t *moments = memory_new(history->event_count * sizeof *moments);
-    uint32_t *order = history->operations_merged ? history_sort_events(history) : NULL;
+    uint32_t *order = history->operations_merged ? history_sort_events(history) : nullptr;
 
     for (uint32_t i = 0; i < history->event_count; i++) {
-        moments[order != NULL ? order[i] : i] = i + 1;
+        moments[order != nullptr ? order[i] : i] = i + 1;
     }
     free(order);
     return moments;
@@ -52,7 +52,7 @@ static int64_t seq_of(const struct history *history, uint32_t command)
     const struct operation *request = history_operation_of(history, command);
     int64_t seq = LOG_RECORD_NO_NUMBER;
 
-    if (request != NULL && request->complete != HISTORY_NONE) {
+    if (request != nullptr && request->complete != HISTORY_NONE) {
         seq = history->events[request->complete].seq;
     }
     if (seq == LOG_RECORD_NO_NUMBER) {
@@ -80,15 +80,15 @@ static void add_access(struct read_check *check, const struct history *history, 
 {
     const struct operation *request = history_operation_of(history, command);
     const struct command_record *record =
-        request != NULL ? history_command_at(history, request->invoke) : &history->commands[command];
-    bool ok = request != NULL && request->status == OPERATION_OK;
+        request != nullptr ? history_command_at(history, request->invoke) : &history->commands[command];
+    bool ok = request != nullptr && request->status == OPERATION_OK;
     bool is_write = command_overwrites(record);
     bool may_happen = ok || history->commands[command].delivery != HISTORY_NONE ||
-                      (request != NULL && request->status == OPERATION_UNKNOWN);
+                      (request != nullptr && request->status == OPERATION_UNKNOWN);
     bool counts = (is_write && may_happen) || (record->effect == EFFECT_READS && ok);
 
     check->unknown_words +=
-        record->effect == EFFECT_READS && request != NULL && request->unknown_word != NAMES_NONE;
+        record->effect == EFFECT_READS && request != nullptr && request->unknown_word != NAMES_NONE;
     if (record->key == NAMES_NONE || !counts) {
         return;
     }
@@ -100,7 +100,7 @@ static void add_access(struct read_check *check, const struct history *history, 
                                            .seq = seq_of(history, command),
                                            .value = value_written(history, record),
                                            .is_write = is_write};
-    if (request != NULL) {
+    if (request != nullptr) {
         operation.invoked = moments[request->invoke];
         operation.completed = ok ? moments[request->complete] : REGISTER_NEVER;
         operation.value = is_write ? operation.value : request->value;
@@ -165,7 +165,7 @@ static void judge_keys(struct read_check *check, const struct history *history)
     }
     for (struct key_history *key = check->keys; done < open; key++) {
         if (key->found.outcome == REGISTER_GAVE_UP) {
-            if (on_progress != NULL) {
+            if (on_progress != nullptr) {
                 on_progress(done, open);
             }
             uint64_t share = (BUDGET - MIN(visited, BUDGET)) / (open - done);
@@ -174,7 +174,7 @@ static void judge_keys(struct read_check *check, const struct history *history)
             done++;
         }
     }
-    if (on_progress != NULL && open > 0) {
+    if (on_progress != nullptr && open > 0) {
         on_progress(open, open);
     }
 }
@@ -262,7 +262,7 @@ static void explain_stale(struct verdict *verdict, const struct key_history *key
     }
 }
 
-/* Returns a refused SET of the value that was read, or NULL. */
+/* Returns a refused SET of the value that was read, or nullptr. */
 static const struct operation *find_refused_set(const struct history *history, const struct key_access *read)
 {
     for (size_t i = 0; i < history->operation_count; i++) {
@@ -274,7 +274,7 @@ static const struct operation *find_refused_set(const struct history *history, c
             return request;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Explains a read of a value that was never written. */
@@ -282,7 +282,7 @@ static void explain_unwritten(struct verdict *verdict, const struct key_access *
 {
     const struct operation *refused = find_refused_set(verdict->history, read);
 
-    if (refused == NULL) {
+    if (refused == nullptr) {
         buffer_add_string(&verdict->explanation, _(", a value that no client had set by then"));
         return;
     }
@@ -296,7 +296,7 @@ static void doubt_unwritten(struct verdict *verdict, const struct key_access *re
 {
     const struct operation *refused = find_refused_set(verdict->history, read);
 
-    if (refused == NULL) {
+    if (refused == nullptr) {
         verdict_doubt_that(
             verdict, _("{1} was read, but no log has a SET of that value: pass all logs, or start afresh"),
             the_value(read->operation.value));
@@ -313,7 +313,7 @@ static void doubt_unwritten(struct verdict *verdict, const struct key_access *re
 static void explain_no_order(struct verdict *verdict, const struct key_history *key)
 {
     const struct key_access *read = wrong_read(key);
-    const struct key_access *last = NULL;
+    const struct key_access *last = nullptr;
 
     if (was_written(key)) {
         buffer_add_format(
@@ -327,11 +327,12 @@ static void explain_no_order(struct verdict *verdict, const struct key_history *
     for (const struct key_access *access = key->accesses; access < key->accesses + key->count; access++) {
         bool is_earlier_write =
             access->operation.is_write && access->operation.completed < read->operation.invoked;
-        if (is_earlier_write && (last == NULL || access->operation.completed > last->operation.completed)) {
+        if (is_earlier_write &&
+            (last == nullptr || access->operation.completed > last->operation.completed)) {
             last = access;
         }
     }
-    if (last != NULL) {
+    if (last != nullptr) {
         verdict_cite(verdict, last->request->invoke, last->request->complete);
     }
     verdict_cite(verdict, read->request->invoke, read->request->complete);
@@ -358,16 +359,16 @@ static void explain_wrong_read(struct verdict *verdict, const struct key_history
 
 static void conclude(const struct judging *judging, const struct read_check *check, struct verdict *verdict)
 {
-    const struct key_history *shown = NULL;     /* the violation that ends first */
-    const struct key_history *undecided = NULL; /* the first key on which the search gave up */
+    const struct key_history *shown = nullptr;     /* the violation that ends first */
+    const struct key_history *undecided = nullptr; /* the first key on which the search gave up */
     size_t undecided_count = 0;
-    const struct key_access *unlogged = NULL; /* a read of a value whose SET may be in no log */
+    const struct key_access *unlogged = nullptr; /* a read of a value whose SET may be in no log */
 
     for (size_t i = 0; i < check->key_count; i++) {
         const struct key_history *key = &check->keys[i];
         if (key->found.outcome == REGISTER_GAVE_UP) {
             undecided_count++;
-            if (undecided == NULL) {
+            if (undecided == nullptr) {
                 undecided = key;
             }
         } else if (key->found.outcome == REGISTER_LINEARIZABLE) {
@@ -376,14 +377,14 @@ static void conclude(const struct judging *judging, const struct read_check *che
             unlogged = wrong_read(key);
         } else {
             verdict->count++;
-            bool earlier = shown == NULL ||
+            bool earlier = shown == nullptr ||
                            wrong_read(key)->operation.completed < wrong_read(shown)->operation.completed;
             if (earlier) {
                 shown = key;
             }
         }
     }
-    if (shown != NULL) {
+    if (shown != nullptr) {
         buffer_add_format(&verdict->finding,
                           ngettext("%zu of %zu key: no order of the operations explains what was read",
                                    "%zu of %zu keys: no order of the operations explains what was read",
@@ -395,9 +396,9 @@ static void conclude(const struct judging *judging, const struct read_check *che
         verdict_count(verdict, check->valueless,
                       "%zu answered GET has no \"value\": log null for a key that is not set",
                       "%zu answered GETs have no \"value\": log null for a key that is not set");
-    } else if (unlogged != NULL) {
+    } else if (unlogged != nullptr) {
         doubt_unwritten(verdict, unlogged);
-    } else if (undecided != NULL) {
+    } else if (undecided != nullptr) {
         struct text key = history_text(judging->history, undecided->accesses->key);
         verdict->outcome = OUTCOME_UNKNOWN;
         buffer_add_format(&verdict->finding,

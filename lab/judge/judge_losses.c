@@ -19,7 +19,7 @@ struct missing {
  * left at `sent`, and was due at `due_us`. */
 static bool ends_in_transit(const struct incarnation *incarnation, const struct event *sent, int64_t due_us)
 {
-    if (incarnation == NULL || !(incarnation->crashed || incarnation->left)) {
+    if (incarnation == nullptr || !(incarnation->crashed || incarnation->left)) {
         return false;
     }
     int64_t end_us =
@@ -100,7 +100,7 @@ static bool blame_hold(const struct missing *missing)
         return false;
     }
     const struct incarnation *holder = history_incarnation_of(missing->history, hold);
-    if (history_has_datagrams(missing->history) && holder != NULL && holder->crashed) {
+    if (history_has_datagrams(missing->history) && holder != nullptr && holder->crashed) {
         explain_end(missing, holder, _(", and the held datagram was lost with it"));
     } else {
         buffer_add_string(&missing->verdict->explanation,
@@ -116,7 +116,7 @@ static bool outlasts_process(const struct history *history, uint32_t fault)
     const struct incarnation *incarnation = history_incarnation_of(history, fault);
     int64_t end_us = fault_end_us(&history->events[fault]);
 
-    if (incarnation == NULL || history->events[fault].fault.delay_ms <= 0) {
+    if (incarnation == nullptr || history->events[fault].fault.delay_ms <= 0) {
         return false;
     }
     return (incarnation->left && end_us >= incarnation->leaving_us) ||
@@ -192,14 +192,14 @@ static bool is_overtaken(const struct missing *missing)
 static bool blame_sequencer(const struct missing *missing)
 {
     const struct history *history = missing->history;
-    const struct incarnation *ended = NULL;
+    const struct incarnation *ended = nullptr;
 
     if (missing->record->delivery != HISTORY_NONE || is_overtaken(missing)) {
         return false;
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
         const struct incarnation *incarnation = history->processes[p].last_incarnation;
-        if (incarnation == NULL ||
+        if (incarnation == nullptr ||
             !text_is(history_text(history, history->processes[p].role_name), "sequencer")) {
             continue;
         }
@@ -209,10 +209,10 @@ static bool blame_sequencer(const struct missing *missing)
         }
         ended = incarnation;
     }
-    if (ended != NULL) {
+    if (ended != nullptr) {
         explain_end(missing, ended, _(", so no node got the command with a number"));
     }
-    return ended != NULL;
+    return ended != nullptr;
 }
 
 /* RabbitMQ has no log, so only the lab's lines show that it was down at the end. */
@@ -251,9 +251,9 @@ static bool blame_sender(const struct missing *missing)
 {
     uint32_t send = missing->record->send_event;
     const struct incarnation *incarnation =
-        send != HISTORY_NONE ? history_incarnation_of(missing->history, send) : NULL;
+        send != HISTORY_NONE ? history_incarnation_of(missing->history, send) : nullptr;
 
-    if (incarnation == NULL || !incarnation->crashed ||
+    if (incarnation == nullptr || !incarnation->crashed ||
         !ends_in_transit(incarnation, missing->sent, missing->sent->wall_us)) {
         return false;
     }
@@ -301,13 +301,13 @@ static bool blame_absence(const struct missing *missing)
     const struct incarnation *incarnation =
         find_absence(missing->history, missing->process, missing->sent, SURELY_CRASHED);
 
-    if (incarnation == NULL) {
+    if (incarnation == nullptr) {
         incarnation = find_absence(missing->history, missing->process, missing->sent, SURELY_STOPPED);
     }
-    if (incarnation != NULL) {
+    if (incarnation != nullptr) {
         explain_end(missing, incarnation, _(", and the command was sent while it was down"));
     }
-    return incarnation != NULL;
+    return incarnation != nullptr;
 }
 
 static bool blame_end_in_transit(const struct missing *missing)

@@ -155,7 +155,7 @@ static bool steps_fit_zones(const struct steps *steps)
 /* Returns an operation on `value` that ended before `moment`: the write, or else the first to end. */
 static size_t find_ended(const struct steps *steps, uint32_t value, uint32_t moment)
 {
-    const struct step *found = NULL;
+    const struct step *found = nullptr;
 
     for (size_t i = 0; i < steps->count; i++) {
         const struct step *step = &steps->items[i];
@@ -165,17 +165,17 @@ static size_t find_ended(const struct steps *steps, uint32_t value, uint32_t mom
         if (step->is_write) {
             return step->number;
         }
-        if (found == NULL || step->completed < found->completed) {
+        if (found == nullptr || step->completed < found->completed) {
             found = step;
         }
     }
-    return found != NULL ? found->number : REGISTER_NONE;
+    return found != nullptr ? found->number : REGISTER_NONE;
 }
 
 /* Returns an operation on `value` that began after `moment`: the write, or else the last to begin. */
 static const struct step *find_begun(const struct steps *steps, uint32_t value, uint32_t moment)
 {
-    const struct step *found = NULL;
+    const struct step *found = nullptr;
 
     for (size_t i = 0; i < steps->count; i++) {
         const struct step *step = &steps->items[i];
@@ -185,7 +185,7 @@ static const struct step *find_begun(const struct steps *steps, uint32_t value, 
         if (step->is_write) {
             return step;
         }
-        if (found == NULL || step->invoked > found->invoked) {
+        if (found == nullptr || step->invoked > found->invoked) {
             found = step;
         }
     }
@@ -229,7 +229,7 @@ struct newest_writes {
     const struct step *first, *second;
 };
 
-/* Maps each read to a write of its value, or to NULL. Of the writes that began before the read ended, it
+/* Maps each read to a write of its value, or to nullptr. Of the writes that began before the read ended, it
  * takes the one that ends last. The caller frees the array. */
 static const struct step **find_latest(const struct steps *steps, const struct sort_entry *by_end)
 {
@@ -242,7 +242,7 @@ static const struct step **find_latest(const struct steps *steps, const struct s
         for (; begun < steps->count && steps->items[begun].invoked < read->completed; begun++) {
             const struct step *step = &steps->items[begun];
             const struct step **of_value = &latest[step->value];
-            if (step->is_write && (*of_value == NULL || step->completed >= (*of_value)->completed)) {
+            if (step->is_write && (*of_value == nullptr || step->completed >= (*of_value)->completed)) {
                 *of_value = step;
             }
         }
@@ -254,20 +254,20 @@ static const struct step **find_latest(const struct steps *steps, const struct s
 
 static void take_write(struct newest_writes *newest, const struct step *write)
 {
-    if (newest->first == NULL || write->invoked > newest->first->invoked) {
-        if (newest->first != NULL && newest->first->value != write->value) {
+    if (newest->first == nullptr || write->invoked > newest->first->invoked) {
+        if (newest->first != nullptr && newest->first->value != write->value) {
             newest->second = newest->first;
         }
         newest->first = write;
     } else if (write->value != newest->first->value &&
-               (newest->second == NULL || write->invoked > newest->second->invoked)) {
+               (newest->second == nullptr || write->invoked > newest->second->invoked)) {
         newest->second = write;
     }
 }
 
 static const struct step *newest_with_other_value(const struct newest_writes *newest, uint32_t value)
 {
-    if (newest->first != NULL && newest->first->value == value) {
+    if (newest->first != nullptr && newest->first->value == value) {
         return newest->second;
     }
     return newest->first;
@@ -278,8 +278,8 @@ static bool steps_find_impossible(const struct steps *steps, struct register_ver
 {
     struct sort_entry *by_end = sort_by_end(steps);
     const struct step **latest_of = find_latest(steps, by_end);
-    struct newest_writes newest = {NULL, NULL};
-    const struct step *found = NULL;
+    struct newest_writes newest = {nullptr, nullptr};
+    const struct step *found = nullptr;
     size_t ended = 0;
 
     for (size_t i = 0; i < steps->count; i++) {
@@ -290,22 +290,22 @@ static bool steps_find_impossible(const struct steps *steps, struct register_ver
                 take_write(&newest, &steps->items[by_end[ended].index]);
             }
         }
-        if (read->is_write || (found != NULL && read->completed >= found->completed)) {
+        if (read->is_write || (found != nullptr && read->completed >= found->completed)) {
             continue;
         }
-        bool unwritten = latest == NULL && read->value != VALUE_INITIAL;
+        bool unwritten = latest == nullptr && read->value != VALUE_INITIAL;
         const struct step *newer = newest_with_other_value(&newest, read->value);
-        bool overwritten = newer != NULL && (latest == NULL || latest->completed < newer->invoked);
+        bool overwritten = newer != nullptr && (latest == nullptr || latest->completed < newer->invoked);
         if (unwritten || overwritten) {
             found = read;
             verdict->read = read->number;
-            verdict->older = latest != NULL ? latest->number : REGISTER_NONE;
+            verdict->older = latest != nullptr ? latest->number : REGISTER_NONE;
             verdict->newer_begun = verdict->newer_ended = unwritten ? REGISTER_NONE : newer->number;
         }
     }
     free(by_end);
     free(latest_of);
-    return found != NULL;
+    return found != nullptr;
 }
 
 /* ---- by search ---- */

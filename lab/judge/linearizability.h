@@ -13,7 +13,6 @@
 #ifndef ORDEM_LINEARIZABILITY_H
 #define ORDEM_LINEARIZABILITY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

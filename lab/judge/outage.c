@@ -123,8 +123,9 @@ static size_t find_first_fault(const struct history *history, int64_t served_us)
 /* Returns when the lab ended the fault, or INT64_MAX. */
 static int64_t find_end_us(const struct history *history, size_t index)
 {
-    static const enum event_kind ends[] = {
-        [EVENT_KILL] = EVENT_RESTART, [EVENT_PAUSE] = EVENT_RESUME, [EVENT_PARTITION] = EVENT_HEAL};
+    static const enum event_kind ends[] = {[EVENT_KILL] = EVENT_RESTART,
+                                           [EVENT_PAUSE] = EVENT_RESUME,
+                                           [EVENT_PARTITION] = EVENT_HEAL};
     const struct event *fault = intervention_at(history, index);
 
     for (size_t i = index + 1; i < history->intervention_count; i++) {
@@ -193,7 +194,7 @@ static void count_missed_posts(const struct history *history, uint32_t subscribe
 struct outage judging_find_outage(const struct judging *judging)
 {
     const struct history *history = judging->history;
-    struct outage outage = {0};
+    struct outage outage = {};
 
     if (history->running || history->operations_unclear) {
         return outage;
@@ -248,7 +249,7 @@ bool outage_describe_missed_posts(const struct history *history, const struct ou
 bool outage_describe(const struct history *history, const struct outage *outage, struct buffer *sentence)
 {
     if (outage->count > 0) {
-        struct buffer faults = {0};
+        struct buffer faults = {};
         describe_faults(history, outage, &faults);
         buffer_add_format(sentence, _("The service stopped after \"%s\"."), buffer_string(&faults));
         buffer_free(&faults);

@@ -19,13 +19,13 @@ const struct promise_column promise_columns[PROMISE_COUNT] = {
 const char *promise_title(enum promise promise)
 {
     const struct promise_column *column = &promise_columns[promise];
-    return column->title != NULL ? column->title : guarantee_title(column->guarantee);
+    return column->title != nullptr ? column->title : guarantee_title(column->guarantee);
 }
 
 const char *promise_name(enum promise promise)
 {
     const struct promise_column *column = &promise_columns[promise];
-    return column->name != NULL ? column->name : guarantee_name(column->guarantee);
+    return column->name != nullptr ? column->name : guarantee_name(column->guarantee);
 }
 
 enum promise promise_of(enum guarantee guarantee)

@@ -9,7 +9,7 @@
 struct promise_column {
     enum run_kind kind;       /* of the runs that measure it */
     enum guarantee guarantee; /* only for RUN_NETWORK */
-    const char *title, *name; /* NULL if they are the guarantee's title and name */
+    const char *title, *name; /* nullptr if they are the guarantee's title and name */
 };
 
 extern const struct promise_column promise_columns[PROMISE_COUNT];

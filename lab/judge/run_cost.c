@@ -151,20 +151,20 @@ static void count_chat(const struct history *history, struct run_cost *cost)
 
 /* ---- any run ---- */
 
-/* Returns NULL if no process names a part of the lab. */
+/* Returns nullptr if no process names a part of the lab. */
 static const struct part_plan *find_plan(const struct history *history)
 {
-    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+    for (const struct part_plan *plan = part_plans; plan->name != nullptr; plan++) {
         if (history_is_of(history, plan->name)) {
             return plan;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static enum transport transport_of(const struct part_plan *plan)
 {
-    if (plan == NULL) {
+    if (plan == nullptr) {
         return TRANSPORT_UNKNOWN;
     }
     if (part_is_paxos(plan)) {
@@ -202,7 +202,7 @@ struct run_cost run_cost_of(const struct history *history)
     }
     if (cost.transport == TRANSPORT_PAXOS) {
         count_paxos(history, &cost);
-    } else if (plan != NULL && plan->has_broker) {
+    } else if (plan != nullptr && plan->has_broker) {
         count_with_broker(history, plan, &cost);
     } else {
         count_direct(history, &cost);

@@ -38,7 +38,7 @@ void verdict_doubt_effect(struct verdict *verdict, uint32_t command)
                            the_name(verdict->history->commands[command].key));
         return;
     }
-    struct buffer types = {0};
+    struct buffer types = {};
     for (enum command_type type = 0; type < COMMAND_TYPES; type++) {
         if (type != COMMAND_RULE && command_traits(type).effect != EFFECT_UNKNOWN) {
             buffer_add_format(&types, "%s%s", types.length > 0 ? ", " : "", command_type_name(type));
@@ -68,8 +68,9 @@ void verdict_doubt_inherited(struct verdict *verdict, int64_t seq)
 
 const char *verdict_sign(const struct verdict *verdict)
 {
-    static const char *const signs[][2] = {
-        [OUTCOME_HOLDS] = {"✓", "(✓)"}, [OUTCOME_VIOLATED] = {"✗", "✗"}, [OUTCOME_UNKNOWN] = {"?", "(?)"}};
+    static const char *const signs[][2] = {[OUTCOME_HOLDS] = {"✓", "(✓)"},
+                                           [OUTCOME_VIOLATED] = {"✗", "✗"},
+                                           [OUTCOME_UNKNOWN] = {"?", "(?)"}};
     return signs[verdict->outcome][verdict->so_far];
 }
 
@@ -77,10 +78,10 @@ bool judging_blames_lost_link(struct judging *judging, uint32_t process, uint32_
 {
     const struct lost_link *link = history_lost_link_of(judging->history, process, command);
 
-    if (link != NULL && (judging->lost_link == NULL || link < judging->lost_link)) {
+    if (link != nullptr && (judging->lost_link == nullptr || link < judging->lost_link)) {
         judging->lost_link = link;
     }
-    return link != NULL;
+    return link != nullptr;
 }
 
 void verdict_doubt_lost_link(struct verdict *verdict, const struct lost_link *link)

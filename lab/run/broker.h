@@ -19,7 +19,7 @@
 struct broker_options {
     unsigned nodes;
     const char *directory; /* the parent of the scratch folder; "": the system's temporary folder */
-    const char *host;      /* RabbitMQ listens there, with a password; NULL: on 127.0.0.1, for "guest" */
+    const char *host;      /* RabbitMQ listens there, with a password; nullptr: on 127.0.0.1, for "guest" */
     unsigned port;         /* of the first node; 0: any free port */
 };
 
@@ -60,7 +60,7 @@ struct rabbitmq {
     bool stopping;
     struct error error; /* the first failure of a node */
 
-    void (*on_change)(struct broker_node *); /* a node has answered, exited or failed; may be NULL */
+    void (*on_change)(struct broker_node *); /* a node has answered, exited or failed; may be nullptr */
 };
 
 bool broker_is_installed(void);

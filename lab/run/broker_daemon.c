@@ -92,7 +92,7 @@ static void start_daemon(struct broker_lease *lease, uv_loop_t *loop)
     }
     if (bind(listener, (const struct sockaddr *)&address, sizeof address) == 0 &&
         listen(listener, BACKLOG) == 0) {
-        char *words[] = {(char *)"lab", (char *)"keep", NULL};
+        char *words[] = {(char *)"lab", (char *)"keep", nullptr};
         uv_stdio_container_t input = {.flags = UV_INHERIT_FD, .data.fd = listener};
         const uv_process_options_t options = {.file = PROGRAM_SELF,
                                               .args = words,
@@ -101,7 +101,7 @@ static void start_daemon(struct broker_lease *lease, uv_loop_t *loop)
                                               .stdio_count = 1,
                                               .flags = UV_PROCESS_DETACHED};
         lease->started_daemon = uv_spawn(loop, &lease->daemon, &options) == 0;
-        uv_close((uv_handle_t *)&lease->daemon, NULL);
+        uv_close((uv_handle_t *)&lease->daemon, nullptr);
     }
     close(listener);
 }
@@ -169,7 +169,7 @@ static struct {
     struct tenant *tenants;
     unsigned virtual_hosts;
     struct child child;    /* creates or deletes one virtual host at a time */
-    struct tenant *served; /* the tenant that `child` works for; NULL: no child runs */
+    struct tenant *served; /* the tenant that `child` works for; nullptr: no child runs */
 } server;
 
 static void free_handle(uv_handle_t *handle)
@@ -181,10 +181,10 @@ static void free_handle(uv_handle_t *handle)
 static void stop(void)
 {
     if (!server.broker.stopping) {
-        uv_close((uv_handle_t *)&server.listener, NULL);
+        uv_close((uv_handle_t *)&server.listener, nullptr);
         close(STDIN_FILENO); /* libuv never closes the standard streams */
         uv_timer_stop(&server.idle);
-        for (struct tenant *tenant = server.tenants; tenant != NULL; tenant = tenant->next) {
+        for (struct tenant *tenant = server.tenants; tenant != nullptr; tenant = tenant->next) {
             uv_read_stop((uv_stream_t *)&tenant->pipe);
         }
         child_signal(&server.child, SIGKILL);
@@ -192,9 +192,8 @@ static void stop(void)
     }
 }
 
-static void on_idle(uv_timer_t *timer)
+static void on_idle(uv_timer_t *)
 {
-    (void)timer;
     stop();
 }
 
@@ -216,7 +215,7 @@ static void change_virtual_host(struct tenant *tenant)
             tenant->number, server.broker.user);
     }
     server.served = tenant;
-    if (broker_evaluate(&server.broker, &server.child, expression, NULL) != 0) {
+    if (broker_evaluate(&server.broker, &server.child, expression, nullptr) != 0) {
         stop();
     }
 }
@@ -229,7 +228,7 @@ static void serve(void)
     if (!server.broker.ready || server.broker.stopping) {
         return;
     }
-    while (*link != NULL && server.served == NULL) {
+    while (*link != nullptr && server.served == nullptr) {
         struct tenant *tenant = *link;
         if (tenant->gone && tenant->number == 0) {
             *link = tenant->next;
@@ -240,7 +239,7 @@ static void serve(void)
             link = &tenant->next;
         }
     }
-    if (server.tenants == NULL) {
+    if (server.tenants == nullptr) {
         uv_timer_start(&server.idle, on_idle, (uint64_t)server.idle_seconds * 1000, 0);
     }
 }
@@ -258,7 +257,7 @@ static void on_child_end(struct child *child)
     const struct tenant *tenant = server.served;
     int connection;
 
-    server.served = NULL;
+    server.served = nullptr;
     if (child->end_status != 0 || child->end_signal != 0) {
         stop();
     } else if (!tenant->gone && uv_fileno((const uv_handle_t *)&tenant->pipe, &connection) == 0) {
@@ -267,17 +266,15 @@ static void on_child_end(struct child *child)
     serve();
 }
 
-static void make_room_for_request(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+static void make_room_for_request(uv_handle_t *handle, size_t, uv_buf_t *room)
 {
-    (void)suggested;
     *room = uv_buf_init(&container_of((uv_pipe_t *)handle, struct tenant, pipe)->request, 1);
 }
 
-static void on_request(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
+static void on_request(uv_stream_t *stream, ssize_t length, const uv_buf_t *)
 {
     struct tenant *tenant = container_of((uv_pipe_t *)stream, struct tenant, pipe);
 
-    (void)bytes;
     tenant->gone = length < 0;
     if (tenant->request == REQUEST_STOP) {
         stop();
@@ -302,13 +299,11 @@ static void on_connection(uv_stream_t *listener, int status)
     uv_read_start((uv_stream_t *)&tenant->pipe, make_room_for_request, on_request);
 }
 
-int broker_daemon_command(int argc, char **argv)
+int broker_daemon_command(int, char **)
 {
     const char *folder = cache_folder();
     struct error error;
 
-    (void)argc;
-    (void)argv;
     closefrom(STDERR_FILENO + 1); /* an inherited pipe would keep its reader waiting for minutes */
     signal(SIGPIPE, SIG_IGN);
     bool is_writable = directory_make(folder, "XDG_CACHE_HOME", &error) == 0 && access(folder, W_OK) == 0;

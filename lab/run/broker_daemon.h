@@ -12,7 +12,6 @@
 
 #include "common/base/error.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* A run's connection to the daemon. Zeroed at first. */

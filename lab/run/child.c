@@ -57,7 +57,7 @@ void environment_free(struct environment *environment)
 
 static bool is_withheld(const struct child_options *options, const char *variable)
 {
-    for (const char *const *prefix = options->withheld; prefix != NULL && *prefix != NULL; prefix++) {
+    for (const char *const *prefix = options->withheld; prefix != nullptr && *prefix != nullptr; prefix++) {
         if (strncmp(variable, *prefix, strlen(*prefix)) == 0) {
             return true;
         }
@@ -65,23 +65,23 @@ static bool is_withheld(const struct child_options *options, const char *variabl
     return false;
 }
 
-/* Returns all variables of a child, with NULL at the end. The caller frees only the array. */
+/* Returns all variables of a child, with nullptr at the end. The caller frees only the array. */
 static char **list_variables(const struct child_options *options)
 {
     const struct environment *own = options->environment;
-    char **all = NULL;
+    char **all = nullptr;
     size_t count = 0;
     size_t capacity = 0;
 
     for (size_t i = 0; i < own->count; i++) {
         *memory_add(all, count, capacity) = own->variables[i];
     }
-    for (char **variable = environ; *variable != NULL; variable++) {
+    for (char **variable = environ; *variable != nullptr; variable++) {
         if (!is_set(own, *variable) && !is_withheld(options, *variable)) {
             *memory_add(all, count, capacity) = *variable;
         }
     }
-    *memory_add(all, count, capacity) = NULL;
+    *memory_add(all, count, capacity) = nullptr;
     return all;
 }
 
@@ -120,7 +120,7 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     if (output < 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", options->output);
     }
-    for (size_t i = 0; words[i] != NULL; i++) {
+    for (size_t i = 0; words[i] != nullptr; i++) {
         assert(i + 1 < CHILD_WORDS_MAX);
         arguments[GUARD_WORDS + i] = (char *)words[i];
     }
@@ -144,8 +144,8 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
     free(process.env);
     close(output);
     if (status != 0) {
-        uv_close((uv_handle_t *)&child->process, NULL);
-        uv_close((uv_handle_t *)&child->input, NULL);
+        uv_close((uv_handle_t *)&child->process, nullptr);
+        uv_close((uv_handle_t *)&child->input, nullptr);
         return error_set_because(error, ERROR_PROCESS, uv_strerror(status), "cannot start %s", words[0]);
     }
     child->running = true;
@@ -154,14 +154,14 @@ int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
 
 void child_read_line_from_end(const char *output, unsigned skipped, char *line, size_t size)
 {
-    struct buffer tail = {0};
+    struct buffer tail = {};
     struct text found = text_of("");
 
     file_read_tail(output, TAIL_MAX, &tail);
     struct text rest = text_trim(text_of(buffer_string(&tail)));
     for (unsigned i = 0; i <= skipped; i++) {
         const char *newline = memrchr(rest.bytes, '\n', rest.length);
-        size_t start = newline != NULL ? (size_t)(newline - rest.bytes) : 0;
+        size_t start = newline != nullptr ? (size_t)(newline - rest.bytes) : 0;
         found = text_trim((struct text){rest.bytes + start, rest.length - start});
         rest.length = start;
     }
@@ -209,7 +209,7 @@ int child_command(int argc, char **argv)
         return EXIT_NOT_STARTED;
     }
     /* The parent may have died before the death signal was set. */
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != (pid_t)strtol(argv[1], NULL, 10)) {
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != (pid_t)strtol(argv[1], nullptr, 10)) {
         return EXIT_NOT_STARTED;
     }
     execvp(argv[2], argv + 2);

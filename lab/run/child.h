@@ -24,7 +24,7 @@ void environment_free(struct environment *environment);
 
 /* ---- processes ---- */
 
-#define CHILD_WORDS_MAX 40 /* the program, its arguments, and the NULL */
+#define CHILD_WORDS_MAX 40 /* the program, its arguments, and the nullptr */
 
 struct child {
     uv_process_t process;
@@ -40,16 +40,16 @@ struct child {
 
 struct child_options {
     const struct environment *environment;
-    const char *const *withheld; /* prefixes of variables that it does not inherit; ends with NULL */
-    const char *folder;          /* the working directory; NULL: the lab's */
+    const char *const *withheld; /* prefixes of variables that it does not inherit; ends with nullptr */
+    const char *folder;          /* the working directory; nullptr: the lab's */
     int answers;                 /* a descriptor that replaces `output` as standard output, or 0 */
     const char *output;          /* the file for standard output and error */
     int flags;                   /* O_APPEND or O_TRUNC */
 };
 
-/* Starts a program (`words` ends with NULL) in a new session, so that Ctrl-C reaches only the lab. Set on_end
- * first. Call it from the main thread, because the death signal is tied to the starting thread. After an
- * error the loop must run to close the handles. */
+/* Starts a program (`words` ends with nullptr) in a new session, so that Ctrl-C reaches only the lab. Set
+ * on_end first. Call it from the main thread, because the death signal is tied to the starting thread. After
+ * an error the loop must run to close the handles. */
 int child_start(struct child *child, uv_loop_t *loop, const char *const *words,
                 const struct child_options *options, struct error *error);
 

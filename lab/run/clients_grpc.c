@@ -10,9 +10,9 @@ static struct text read_value(struct clients *clients, struct text text)
     buffer_clear(&clients->json);
     json_add_value(&clients->json, "{\"value\":", text);
     buffer_add_char(&clients->json, '}');
-    if (json_object_read(&clients->value, buffer_text(&clients->json), NULL) != 0 ||
+    if (json_object_read(&clients->value, buffer_text(&clients->json), nullptr) != 0 ||
         clients->value.count != 1) {
-        return (struct text){0};
+        return (struct text){};
     }
     buffer_clear(&clients->json);
     json_write_member(&clients->json, &clients->value.members[0]);
@@ -43,7 +43,7 @@ struct client_outcome clients_read_reply(struct clients *clients, const struct i
     }
     if (!text_is(status, "ok")) {
         outcome.prefix = "the reply's status is neither ok nor error";
-    } else if (is_get && outcome.value.bytes == NULL) {
+    } else if (is_get && outcome.value.bytes == nullptr) {
         outcome.prefix = "the reply's local_value is no JSON";
     } else {
         outcome.status = CLIENT_OK;

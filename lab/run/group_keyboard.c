@@ -22,7 +22,7 @@ static bool waits_for_keyboard(const struct member *member)
     long number;
     unsigned long descriptor;
 
-    if (call == NULL) {
+    if (call == nullptr) {
         return false;
     }
     bool is_known = fscanf(call, "%ld %lx", &number, &descriptor) == 2;
@@ -34,7 +34,7 @@ static bool waits_for_keyboard(const struct member *member)
  * none of the program's code, so they cannot make it ready. */
 static bool is_of_library(const char *thread_folder)
 {
-    struct buffer name = {0};
+    struct buffer name = {};
 
     (void)file_read(PATH_OF("%s/comm", thread_folder), NAME_MAX, &name);
     bool has_prefix = strncmp(buffer_string(&name), "ZMQbg/", strlen("ZMQbg/")) == 0 ||
@@ -46,12 +46,12 @@ static bool is_of_library(const char *thread_folder)
 /* Counts the threads of a member and of the processes that it has forked. They share its process group. */
 static size_t count_threads(const struct member *member)
 {
-    glob_t threads = {0};
+    glob_t threads = {};
     size_t count = 0;
 
-    glob("/proc/[0-9]*/task/[0-9]*", GLOB_NOSORT, NULL, &threads);
+    glob("/proc/[0-9]*/task/[0-9]*", GLOB_NOSORT, nullptr, &threads);
     for (size_t i = 0; i < threads.gl_pathc; i++) {
-        pid_t thread = (pid_t)strtol(path_name(threads.gl_pathv[i]), NULL, 10);
+        pid_t thread = (pid_t)strtol(path_name(threads.gl_pathv[i]), nullptr, 10);
         count += getpgid(thread) == member->child.process.pid && !is_of_library(threads.gl_pathv[i]);
     }
     globfree(&threads);

@@ -37,7 +37,7 @@ static void plan_removals(struct queue_removal *removal, const struct group *gro
         add_removal(removal, AMQP_DELETE_QUEUE, STRING_OF("node%u%s", i + 1, plan->queue_ending),
                     group->suffix);
     }
-    for (size_t i = 0; i < COUNT_OF(plan->queues) && plan->queues[i].default_name != NULL; i++) {
+    for (size_t i = 0; i < COUNT_OF(plan->queues) && plan->queues[i].default_name != nullptr; i++) {
         const struct part_queue *shared = &plan->queues[i];
         enum amqp_step_type type = shared->is_exchange ? AMQP_DELETE_EXCHANGE : AMQP_DELETE_QUEUE;
         add_removal(removal, type, config_text(shared->variable, shared->default_name), group->suffix);
@@ -78,7 +78,7 @@ void group_remove_queues(const struct group *group)
         (void)amqp_link_open(&removal.link, &group->host->loop, &silent, "cleaner", &options, removal.steps,
                              removal.count, &error);
     }
-    while (removal.link.client != NULL) {
+    while (removal.link.client != nullptr) {
         run_host_turn(group->host, GROUP_TURN_MS);
     }
     if (removal.failure[0] != '\0' && !group->keeps_data) {

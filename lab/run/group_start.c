@@ -18,7 +18,7 @@ void group_give_up(struct group *group, const struct stopwatch *start)
     int seconds = (int)(stopwatch_elapsed_ms(start) / 1000);
 
     group->blamed = group_find_unready(group);
-    if (group->blamed == NULL) {
+    if (group->blamed == nullptr) {
         error_set(&group->host->error, ERROR_PROCESS, "no leader was elected within %d s: see %.200s",
                   seconds, group->options->directory);
     } else {
@@ -35,7 +35,7 @@ static bool warn_of_missing_broker(const struct group *group)
 {
     const struct member *member = group_find_unready(group);
 
-    if (member == NULL || !member->has_missed_brokers) {
+    if (member == nullptr || !member->has_missed_brokers) {
         return false;
     }
     progress_clear();

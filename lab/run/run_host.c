@@ -22,10 +22,10 @@ static void start_broker(struct run_host *host, unsigned nodes)
 
 void run_host_find_broker(struct run_host *host, unsigned private_nodes)
 {
-    if (host->url == NULL) {
-        host->url = config_text("AMQP_URL", NULL);
+    if (host->url == nullptr) {
+        host->url = config_text("AMQP_URL", nullptr);
     }
-    if (host->url != NULL || host->error.code != ERROR_NONE) {
+    if (host->url != nullptr || host->error.code != ERROR_NONE) {
         return;
     }
     if (private_nodes > 0) {
@@ -45,7 +45,7 @@ static void watch_broker(struct run_host *host)
 {
     if (host->lease.connection > 0 && !broker_lease_poll(&host->lease)) {
         broker_lease_close(&host->lease);
-        if (host->url == NULL) { /* a run that has not begun falls back on a private broker */
+        if (host->url == nullptr) { /* a run that has not begun falls back on a private broker */
             start_broker(host, 1);
         } else {
             error_set(&host->error, ERROR_PROCESS, "the background RabbitMQ stopped during the run");
@@ -54,7 +54,7 @@ static void watch_broker(struct run_host *host)
     if (host->broker.error.code != ERROR_NONE) {
         host->error = host->broker.error;
         progress_clear();
-        if (host->before_broker_log != NULL) {
+        if (host->before_broker_log != nullptr) {
             host->before_broker_log(host);
         }
         broker_print_log(&host->broker, stderr);
@@ -69,7 +69,7 @@ bool run_host_await_broker(struct run_host *host)
 {
     bool goes_on = run_host_turn(host, RUN_HOST_TURN_MS);
 
-    if (!goes_on || host->url != NULL) {
+    if (!goes_on || host->url != nullptr) {
         progress_clear();
         return false;
     }
@@ -80,11 +80,10 @@ bool run_host_await_broker(struct run_host *host)
 
 /* ---- the loop ---- */
 
-static void on_signal(uv_signal_t *handle, int number)
+static void on_signal(uv_signal_t *handle, int)
 {
     struct run_host *host = handle->data;
 
-    (void)number;
     host->interrupts++;
 }
 
@@ -127,9 +126,9 @@ void run_host_open(struct run_host *host, const char *directory)
 void run_host_close(struct run_host *host)
 {
     for (size_t i = 0; i < COUNT_OF(host->signals); i++) {
-        uv_close((uv_handle_t *)&host->signals[i], NULL);
+        uv_close((uv_handle_t *)&host->signals[i], nullptr);
     }
-    uv_close((uv_handle_t *)&host->turn, NULL);
+    uv_close((uv_handle_t *)&host->turn, nullptr);
     if (host->lease.connection > 0 && host->lease.started_daemon && isatty(STDERR_FILENO)) {
         fprintf(stderr, _("RabbitMQ stays up for the next run. To stop it: %s broker --stop\n"),
                 program_command());

@@ -22,11 +22,11 @@ struct run_host {
     const char *directory; /* for the files of a private broker */
     struct broker_lease lease;
     struct rabbitmq broker;
-    const char *url; /* AMQP_URL; NULL until a broker is ready */
+    const char *url; /* AMQP_URL; nullptr until a broker is ready */
     unsigned interrupts;
     struct error error; /* ends the run */
 
-    /* Called before the host prints the log of a failed broker. May be NULL. */
+    /* Called before the host prints the log of a failed broker. May be nullptr. */
     void (*before_broker_log)(struct run_host *);
 };
 

@@ -79,12 +79,13 @@ static enum chat_service advance(struct bot *bot, const struct chat_names *chann
     }
 }
 
-/* `refusal` is NULL after a time-out. It is no fault that a new bot has no account, or that a token expires.
+/* `refusal` is nullptr after a time-out. It is no fault that a new bot has no account, or that a token
+ * expires.
  */
 static void log_failure(struct bot *bot, const struct chat_message *refusal)
 {
     struct log *log = &bot->process.log;
-    struct text reason = refusal != NULL ? refusal_reason(refusal) : text_of("");
+    struct text reason = refusal != nullptr ? refusal_reason(refusal) : text_of("");
 
     if (text_is(reason, CHAT_WRONG_PASSWORD) || text_is(reason, CHAT_LOGIN_AGAIN)) {
         return; /* with a wrong password, the registration fails next */
@@ -96,7 +97,7 @@ static void log_failure(struct bot *bot, const struct chat_message *refusal)
             !log_condition_changes(&bot->failure, STRING_OF("%.*s", (int)reason.length, reason.bytes))) {
             log_mark_repeat(log);
         }
-        log_string(log, "message", refusal != NULL ? N_("refused") : N_("no answer"));
+        log_string(log, "message", refusal != nullptr ? N_("refused") : N_("no answer"));
         log_string(log, "service", chat_service_name(bot->step));
         if (reason.length > 0) {
             log_text(log, "reason", reason);
@@ -118,20 +119,20 @@ static void on_answer(struct chat_session *session, const struct chat_message *a
 {
     struct bot *bot = container_of(session, struct bot, session);
     /* If the server refuses to create the channel, another bot has created it. */
-    bool channel_exists = bot->step == SERVICE_CHANNEL && answer != NULL;
+    bool channel_exists = bot->step == SERVICE_CHANNEL && answer != nullptr;
 
     if (bot->step == SERVICE_PUBLISH) { /* a refused post may have taken effect in an earlier attempt */
-        bool done = answer != NULL && answer->status != STATUS_ERROR;
+        bool done = answer != nullptr && answer->status != STATUS_ERROR;
         session_log_complete(session, done ? WRITE_DONE : WRITE_POSSIBLY_DONE);
     }
-    if (answer != NULL && (answer->status != STATUS_ERROR || channel_exists)) {
+    if (answer != nullptr && (answer->status != STATUS_ERROR || channel_exists)) {
         if (bot->step == SERVICE_PUBLISH) { /* a backup may answer the other steps without a primary */
             log_condition_end(&bot->process.log, &bot->failure, "connect", "the chat accepts posts again");
         }
         bot->step = advance(bot, &answer->channels);
     } else {
         log_failure(bot, answer);
-        start_over(bot, answer != NULL);
+        start_over(bot, answer != nullptr);
     }
 }
 

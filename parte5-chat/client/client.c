@@ -53,7 +53,8 @@ struct chat_console {
     struct prompt prompt;
     struct line_queue lines; /* the lines that wait to be run */
     bool ended, failed;
-    struct change *write; /* a reference to the current write if a repetition must reuse its id; else NULL */
+    struct change
+        *write; /* a reference to the current write if a repetition must reuse its id; else nullptr */
     struct change_list unsettled; /* earlier writes that are possibly done */
 
     char user[NAME_MAX_LENGTH + 1];       /* "" before the login */
@@ -156,7 +157,7 @@ static const struct verb *find_verb(struct text word)
             return &verbs[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true if the next line may be a password. */
@@ -164,7 +165,7 @@ static bool may_ask_password(struct text line)
 {
     const struct verb *verb = find_verb(typed_take_word(&line));
 
-    return verb != NULL && verb->needs == NAME_AND_PASSWORD;
+    return verb != nullptr && verb->needs == NAME_AND_PASSWORD;
 }
 
 /* ---- requests ---- */
@@ -230,7 +231,7 @@ static struct chat_message request_of(const struct chat_console *client, struct 
                                  .source = text_of(client->user),
                                  .channel = name,
                                  .receiver = name,
-                                 .message = client->verb->needs == NAME_AND_TEXT ? rest : (struct text){0},
+                                 .message = client->verb->needs == NAME_AND_TEXT ? rest : (struct text){},
                                  .before = client->verb->needs == OLDER ? client->oldest_seq : 0};
 }
 
@@ -252,7 +253,7 @@ static void choose_request_id(struct chat_console *client, struct chat_message *
     struct change write;
 
     change_unref(client->write);
-    client->write = NULL;
+    client->write = nullptr;
     if (!change_from_request(request, &write)) {
         return;
     }
@@ -300,7 +301,7 @@ static void send_request(struct chat_console *client, struct chat_message *reque
     choose_request_id(client, request);
     if (session_ask(&client->session, request, &error) != 0) {
         refuse_line(client, error.words);
-    } else if (client->write != NULL && !is_write_unsettled(client)) {
+    } else if (client->write != nullptr && !is_write_unsettled(client)) {
         session_log_invoke(&client->session, request);
     }
 }
@@ -351,7 +352,7 @@ static void run_line(struct chat_console *client, struct text line)
         help(client);
     } else if (text_is_caseless(word, "quit") || text_is_caseless(word, "exit")) {
         process_leave(&client->process);
-    } else if (verb == NULL) {
+    } else if (verb == nullptr) {
         struct error error;
         error_set(&error, ERROR_COMMAND, "no such command \"%.*s\": help shows the commands",
                   text_precision(word, 40), word.bytes);
@@ -433,7 +434,7 @@ static void on_secret(struct prompt *prompt, struct text secret)
 /* Returns a copy without the control characters that a terminal would obey. Tabs stay. */
 static char *printable(struct text text)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     while (text.length > 0) {
         size_t length = text.length;
@@ -472,7 +473,7 @@ static void show_private_message(struct chat_console *client, struct text receiv
 /* Prints a refusal in the user's language. */
 static void refuse(struct chat_console *client, struct text why, bool possibly_done)
 {
-    struct buffer words = {0};
+    struct buffer words = {};
 
     refusal_translate(why, &words);
     char *shown = printable(buffer_text(&words));
@@ -562,7 +563,7 @@ static void switch_user(struct chat_console *client, struct text user)
 /* A person who posts expects to see the channel's posts. */
 static void explain_join(struct chat_console *client)
 {
-    const char *quote = strchr(client->subject, ' ') != NULL ? "\"" : "";
+    const char *quote = strchr(client->subject, ' ') != nullptr ? "\"" : "";
     bool has_joined = feed_is_subscribed(&client->feed, text_of(client->subject));
 
     if (!has_joined && !client->has_explained_join && isatty(STDOUT_FILENO)) {
@@ -587,7 +588,7 @@ static void confirm_write(struct chat_console *client, const struct chat_message
     if (answer->service == SERVICE_LOGIN && client->has_extra_words && answer->token.length == 0) {
         hint(client, _("you are %s: this chat has no passwords (put a name with spaces in quotes)"),
              client->subject);
-    } else if (answer->service == SERVICE_CHANNEL && strchr(client->subject, ' ') != NULL) {
+    } else if (answer->service == SERVICE_CHANNEL && strchr(client->subject, ' ') != nullptr) {
         hint(client, _("to post there, put its name in quotes: pub \"%s\" hello"), client->subject);
     } else if (answer->service == SERVICE_PUBLISH) {
         explain_join(client);
@@ -620,23 +621,23 @@ static void explain_refused_join(struct chat_console *client, const struct chat_
 static void on_answer(struct chat_session *session, const struct chat_message *answer)
 {
     struct chat_console *client = container_of(session, struct chat_console, session);
-    bool done = answer != NULL && answer->status != STATUS_ERROR;
-    bool possibly_done = !done && (answer == NULL || refusal_is_possibly_done(answer));
-    struct text why = answer != NULL ? refusal_reason(answer) : text_of(_("no answer"));
+    bool done = answer != nullptr && answer->status != STATUS_ERROR;
+    bool possibly_done = !done && (answer == nullptr || refusal_is_possibly_done(answer));
+    struct text why = answer != nullptr ? refusal_reason(answer) : text_of(_("no answer"));
     bool expired = !done && text_is(why, CHAT_LOGIN_AGAIN);
     bool can_type = client->prompt.source == PROMPT_TERMINAL && !client->ended;
     bool logs_in = client->verb->needs == NAME_AND_PASSWORD;
 
-    if (client->write != NULL) {
+    if (client->write != nullptr) {
         settle_write(client, done, possibly_done || expired); /* a token can expire between retries */
     }
     if (expired) {
         refuse_line(client, client->user[0] == '\0' ? _("log in first: type login NAME")
                                                     : _("your login has expired: log in again"));
         switch_user(client, text_of(""));
-    } else if (possibly_done && (client->write != NULL || session->service == SERVICE_REGISTER)) {
+    } else if (possibly_done && (client->write != nullptr || session->service == SERVICE_REGISTER)) {
         refuse(client, why, true);
-    } else if (answer == NULL) {
+    } else if (answer == nullptr) {
         refuse_line(client, _("no answer: try again later"));
     } else if (done) {
         show_answer(client, answer);

@@ -40,7 +40,7 @@ static void request_page(struct chat_feed *feed)
         request.channel = text_of(fetch->topic->name);
     }
     struct text frames[] = {text_of(""), process_encode(feed->session->process, &request, CHAT_REQUEST)};
-    (void)zmq_socket_send(&feed->pages, frames, COUNT_OF(frames), NULL); /* after a failure, it retries */
+    (void)zmq_socket_send(&feed->pages, frames, COUNT_OF(frames), nullptr); /* after a failure, it retries */
 }
 
 /* Pages after the first are large. Their timeout grows, or their copies would fill a slow link. */
@@ -112,7 +112,7 @@ static void on_page(struct zmq_socket *socket, const struct text *frames, size_t
     bool is_readable = process_receive(process, CHAT_ANSWER, frames[count - 1], "a server");
     bool has_id = answer->request_id.length > 0;
     bool is_late = feed->attempts == 0 || (has_id && !text_is(answer->request_id, feed->request_id.text));
-    struct reader_output out = {0};
+    struct reader_output out = {};
 
     if (is_late || refusal_is_outage(answer)) {
         return;
@@ -180,10 +180,10 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
     struct chat_feed *feed = container_of(socket, struct chat_feed, publications);
     struct chat_process *process = feed->session->process;
     struct reader_topic *topic = reader_find(&feed->reader, frames[0]);
-    struct reader_output out = {0};
+    struct reader_output out = {};
     struct error error;
 
-    if (count > 1 && topic == NULL) {
+    if (count > 1 && topic == nullptr) {
         return; /* libzmq also delivers topics that only begin with a subscription */
     }
     if (read_publication(process, frames, count, &error) != 0) {
@@ -232,7 +232,7 @@ static void watch_proxy(struct chat_feed *feed, uint64_t now_ms)
     bool was_lost = connection.losses > feed->proxy_losses;
 
     feed->proxy_losses = connection.losses;
-    if (feed->reader.topics == NULL) {
+    if (feed->reader.topics == nullptr) {
         feed->proxy_due_ms = now_ms + WAIT_FOR_PROXY_MS;
         return;
     }
@@ -254,8 +254,8 @@ void feed_subscribe(struct chat_feed *feed, struct text name, const struct chat_
     struct reader_topic *topic = reader_find(&feed->reader, name);
     struct reader_place place = {answer->seq, answer->timestamp_ms};
 
-    if (topic == NULL) {
-        (void)zmq_socket_subscribe(&feed->publications, name, NULL); /* fails only on a closed socket */
+    if (topic == nullptr) {
+        (void)zmq_socket_subscribe(&feed->publications, name, nullptr); /* fails only on a closed socket */
         topic = reader_join(&feed->reader, name, answer->service == SERVICE_LOGIN);
     }
     reader_start(&feed->reader, topic, place, answer->after_id, clock_monotonic_ms());
@@ -266,8 +266,8 @@ void feed_unsubscribe(struct chat_feed *feed, struct text name)
 {
     struct reader_topic *topic = reader_find(&feed->reader, name);
 
-    if (topic != NULL) {
-        (void)zmq_socket_unsubscribe(&feed->publications, name, NULL);
+    if (topic != nullptr) {
+        (void)zmq_socket_unsubscribe(&feed->publications, name, nullptr);
         reader_leave(&feed->reader, topic);
         feed->attempts = 0; /* a pending request may be for this topic */
     }
@@ -275,14 +275,14 @@ void feed_unsubscribe(struct chat_feed *feed, struct text name)
 
 bool feed_is_subscribed(const struct chat_feed *feed, struct text name)
 {
-    return reader_find(&feed->reader, name) != NULL;
+    return reader_find(&feed->reader, name) != nullptr;
 }
 
 void feed_tick(struct chat_feed *feed, uint64_t now_ms)
 {
     watch_proxy(feed, now_ms);
     advance_fetch(feed, now_ms);
-    for (const struct reader_topic *topic = feed->reader.topics; topic != NULL; topic = topic->next) {
+    for (const struct reader_topic *topic = feed->reader.topics; topic != nullptr; topic = topic->next) {
         report_delay(feed, topic);
     }
 }

@@ -23,7 +23,7 @@ static void send_request(struct chat_session *session, uint64_t now_ms)
     struct text frames[] = {text_of(""), buffer_text(&session->request)};
 
     session->retry_at_ms = now_ms + session->timeout_ms;
-    (void)zmq_socket_send(&session->requests, frames, 2, NULL); /* after a failure, the client retries */
+    (void)zmq_socket_send(&session->requests, frames, 2, nullptr); /* after a failure, the client retries */
 }
 
 /* Ends the request, and wipes it because it may contain a password. */
@@ -71,7 +71,7 @@ void session_tick(struct chat_session *session, uint64_t now_ms)
         return;
     }
     bool is_overdue = clock_monotonic_us() - session->asked_us >= session->timeout_ms * 1000;
-    if (is_overdue && !session->reported_wait && session->on_wait != NULL) {
+    if (is_overdue && !session->reported_wait && session->on_wait != nullptr) {
         session->reported_wait = true;
         /* Without a broker, the request is still in the socket's queue: see `immediate` below. */
         session->on_wait(session, session->requests.waiting_count == 0);
@@ -80,7 +80,7 @@ void session_tick(struct chat_session *session, uint64_t now_ms)
         send_request(session, now_ms);
     } else if (now_ms >= session->retry_at_ms) {
         forget_request(session);
-        session->on_answer(session, NULL);
+        session->on_answer(session, nullptr);
     }
 }
 
@@ -141,8 +141,8 @@ void session_suggest_port(struct chat_session *session, const char *variable, co
     struct target given;
     struct target right;
 
-    if (target_read(&given, config_text(variable, usual), NULL) != 0 ||
-        target_read(&right, usual, NULL) != 0) {
+    if (target_read(&given, config_text(variable, usual), nullptr) != 0 ||
+        target_read(&right, usual, nullptr) != 0) {
         return;
     }
     size_t index = (size_t)given.port - FIRST_DEFAULT_PORT;
@@ -220,8 +220,9 @@ void session_log_invoke(struct chat_session *session, const struct chat_message 
 
 void session_log_complete(struct chat_session *session, enum write_outcome outcome)
 {
-    static const char *const statuses[] = {
-        [WRITE_DONE] = "ok", [WRITE_REFUSED] = "error", [WRITE_POSSIBLY_DONE] = "unknown"};
+    static const char *const statuses[] = {[WRITE_DONE] = "ok",
+                                           [WRITE_REFUSED] = "error",
+                                           [WRITE_POSSIBLY_DONE] = "unknown"};
     struct log *log = &session->process->log;
 
     if (log_begin(log, LOG_INFO, "complete")) {
@@ -235,7 +236,9 @@ void session_log_complete(struct chat_session *session, enum write_outcome outco
 
 void session_open(struct chat_session *session, struct chat_process *process)
 {
-    static const char *const encodings[] = {[CHAT_MESSAGEPACK] = "messagepack", [CHAT_JSON] = "json", NULL};
+    static const char *const encodings[] = {[CHAT_MESSAGEPACK] = "messagepack",
+                                            [CHAT_JSON] = "json",
+                                            nullptr};
     /* Without a connection, requests stay in the socket's own queue. That reveals a missing broker. */
     const struct zmq_options requests = {.type = ZMQ_DEALER,
                                          .immediate = true,

@@ -26,9 +26,9 @@ struct chat_session {
     uint64_t asked_us;       /* the time of the first attempt, by the monotonic clock */
     struct token token;      /* from the last login; "" without passwords */
 
-    /* `answer` is NULL after the last timeout. The callback may send the next request. */
+    /* `answer` is nullptr after the last timeout. The callback may send the next request. */
     void (*on_answer)(struct chat_session *, const struct chat_message *answer);
-    /* Called once for a request that has timed out for the first time. May be NULL. */
+    /* Called once for a request that has timed out for the first time. May be nullptr. */
     void (*on_wait)(struct chat_session *, bool reached_broker);
     /* Gets a sentence for the user about a subscription or a port. A bot needs none. */
     void (*on_notice)(struct chat_session *, const char *sentence);

@@ -39,7 +39,7 @@
 extern const char *const store_names[STORE_FILES];
 
 struct store_file {
-    const char *name; /* not owned; NULL while the file is closed */
+    const char *name; /* not owned; nullptr while the file is closed */
     int descriptor;
     off_t length;          /* the bytes that are valid and flushed */
     size_t surplus;        /* lines that the next commit removes from the end */
@@ -49,7 +49,7 @@ struct store_file {
 /* A zeroed store is closed and has nothing to commit. */
 struct chat_store {
     char folder[STORE_PATH_MAX];
-    void (*on_progress)(struct chat_store *); /* called during a long load; may be NULL */
+    void (*on_progress)(struct chat_store *); /* called during a long load; may be nullptr */
     struct store_file files[STORE_FILES];
     char aside_folder[STORE_PATH_MAX + 48]; /* the folder to which the next commit moves lines; else "" */
     bool lost;                              /* the content of the disk is unknown */
@@ -57,7 +57,7 @@ struct chat_store {
     int64_t flushed;                        /* seq of the last change on disk */
     int64_t promised;                       /* the epoch on disk */
     int64_t promise;                        /* the epoch for the next commit */
-    struct change *idle_set;                /* that on disk (replication_idle.c); a reference, or NULL */
+    struct change *idle_set;                /* that on disk (replication_idle.c); a reference, or nullptr */
     struct change *next_idle_set;           /* that for the next commit; the same */
 };
 

@@ -50,11 +50,11 @@ static int find_last_epoch(const char *volume, int64_t before, bool needs_data, 
     const struct dirent *entry;
 
     *epoch = 0;
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return result_of(volume, errno, error);
     }
     errno = 0;
-    while ((entry = readdir(folder)) != NULL) {
+    while ((entry = readdir(folder)) != nullptr) {
         int64_t number = volume_epoch_of(entry->d_name);
         if (number > *epoch && number < before &&
             (!needs_data || access(PATH_OF(EPOCH_PATH "/data", volume, number), F_OK) == 0)) {
@@ -75,10 +75,10 @@ int volume_id_read(const char *folder, char id[UUID_LENGTH + 1], struct error *e
     const struct dirent *entry;
 
     id[0] = '\0';
-    if (listing == NULL) {
+    if (listing == nullptr) {
         return result_of(folder, errno, error);
     }
-    while ((entry = readdir(listing)) != NULL) {
+    while ((entry = readdir(listing)) != nullptr) {
         struct text name = text_of(entry->d_name);
         if (text_skip(&name, "volume-") && uuid_is_valid(name)) {
             text_copy(id, UUID_LENGTH + 1, name);
@@ -108,7 +108,8 @@ static int check_volume(const struct lock_file *file, struct error *error)
     if (errno != ENOENT) {
         return result_of(file->folder, errno, error);
     }
-    if (volume_id_read(file->folder, other, NULL) == 0 && other[0] != '\0' && strcmp(other, file->id) != 0) {
+    if (volume_id_read(file->folder, other, nullptr) == 0 && other[0] != '\0' &&
+        strcmp(other, file->id) != 0) {
         return error_set(error, ERROR_FILE, "%.150s holds another volume, %s: mount the chat's volume, %s",
                          file->folder, other, file->id);
     }
@@ -131,7 +132,7 @@ static int claim_identity(const char *volume, const char *path, struct error *er
         code = result_of(path, errno, error);
     }
     if (code != 0) {
-        (void)directory_remove(claim, NULL);
+        (void)directory_remove(claim, nullptr);
     }
     return code;
 }
@@ -147,7 +148,7 @@ static int identify_volume(struct lock_file *file, struct error *error)
         return code;
     }
     code = claim_identity(file->folder, path, error);
-    if (volume_id_read(path, file->id, NULL) == 0 && file->id[0] != '\0') {
+    if (volume_id_read(path, file->id, nullptr) == 0 && file->id[0] != '\0') {
         return volume_id_write(file->folder, file->id, error);
     }
     return code != 0 ? code : result_of(path, ENOENT, error);
@@ -160,7 +161,7 @@ int lock_file_open(struct lock_file *file, const char *folder, const char *id,
     if (snprintf(file->folder, sizeof file->folder, "%s", folder) >= (int)sizeof file->folder) {
         return error_set(error, ERROR_CONFIG, "DATA_DIR is longer than %d bytes", STORE_PATH_MAX - 1);
     }
-    if (id == NULL) {
+    if (id == nullptr) {
         int code = directory_make_private(folder, "DATA_DIR", error);
         if (code != 0) {
             return code;
@@ -201,13 +202,13 @@ static unsigned owner_of(const struct lock_file *file, struct text name, int64_t
 /* Parses leader.lock. Its epoch must be the one that `lock` has already, from the name of its folder. */
 static bool parse_lock(struct lock_file *file, struct text bytes, struct lock *lock)
 {
-    struct json_object object = {0};
-    const struct json_member *owner = NULL;
+    struct json_object object = {};
+    const struct json_member *owner = nullptr;
 
-    if (json_object_read(&object, bytes, NULL) == 0) {
+    if (json_object_read(&object, bytes, nullptr) == 0) {
         owner = json_object_get(&object, "owner");
     }
-    bool valid = owner != NULL && owner->kind == JSON_STRING &&
+    bool valid = owner != nullptr && owner->kind == JSON_STRING &&
                  json_object_int(&object, "fence", lock->epoch, lock->epoch, &lock->epoch) &&
                  json_object_int(&object, "beat", 0, EPOCH_MAX, &lock->beat);
 
@@ -222,7 +223,7 @@ static bool parse_lock(struct lock_file *file, struct text bytes, struct lock *l
 
 int lock_file_read(struct lock_file *file, struct lock *lock, struct error *error)
 {
-    struct buffer bytes = {0};
+    struct buffer bytes = {};
     struct stat status;
 
     *lock = (struct lock){.owner = NO_SERVER};
@@ -308,7 +309,7 @@ static int begin_epoch(struct lock_file *file, const struct lock *wanted, struct
         /* The number must survive a power failure. */
         return result_of(file->folder, directory_flush(file->folder), error);
     }
-    (void)directory_remove(claim, NULL);
+    (void)directory_remove(claim, nullptr);
     if (reason == EEXIST || reason == ENOTEMPTY) {
         return 0;
     }
@@ -394,7 +395,7 @@ static int copy_epoch(const char *volume, int64_t source, int64_t epoch, struct 
                                PATH_OF("%s/%s", fresh, names[i]), error);
     }
     if (code != 0) {
-        (void)directory_remove(fresh, NULL); /* free its space */
+        (void)directory_remove(fresh, nullptr); /* free its space */
         return code;
     }
     int reason = directory_flush(fresh);
@@ -414,14 +415,14 @@ static void remove_old(const char *volume, int64_t source)
     DIR *folder = opendir(volume);
     const struct dirent *entry;
 
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return;
     }
-    while ((entry = readdir(folder)) != NULL) {
+    while ((entry = readdir(folder)) != nullptr) {
         int64_t number = volume_epoch_of(entry->d_name);
         bool is_claim = strncmp(entry->d_name, "claim-", strlen("claim-")) == 0;
         if (is_claim || (number > 0 && number < source)) {
-            (void)directory_remove(PATH_OF("%s/%s", volume, entry->d_name), NULL);
+            (void)directory_remove(PATH_OF("%s/%s", volume, entry->d_name), nullptr);
         }
     }
     closedir(folder);
@@ -449,7 +450,7 @@ int volume_open_epoch(struct chat_store *store, const char *volume, int64_t epoc
     if (store_open(store, path, names, log, chat, &why) != 0) {
         store_close(store);
         chat_free(chat);
-        (void)directory_remove(path, NULL); /* only the copy; the originals stay unchanged */
+        (void)directory_remove(path, nullptr); /* only the copy; the originals stay unchanged */
         error_set(error, ERROR_FILE, "the previous leader's files cannot be loaded");
         error_because_of(error, &why);
         return ERROR_FILE;

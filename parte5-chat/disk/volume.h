@@ -54,7 +54,7 @@ struct lock_file {
     char owner[NAME_MAX_LENGTH + 1]; /* the name in the last lock that was read; SERVERS may lack it */
 };
 
-/* Opens the volume with this `id`. If `id` is NULL, accepts the volume in the folder or creates one.
+/* Opens the volume with this `id`. If `id` is nullptr, accepts the volume in the folder or creates one.
  * `members` must outlive the lock file. ERROR_CONFIG, ERROR_FILE, ERROR_FULL. */
 int lock_file_open(struct lock_file *file, const char *folder, const char *id,
                    const struct chat_members *members, unsigned self, struct error *error);

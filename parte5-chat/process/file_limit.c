@@ -14,7 +14,7 @@ static const char events_endpoint[] = "inproc://accepted-clients";
 
 /* The first frame of an event has its type in two bytes, and then the descriptor. The kernel assigns the
  * lowest free descriptor, so all lower ones were in use. */
-static void on_accepted(struct zmq_socket *socket, const struct text *frames, size_t count)
+static void on_accepted(struct zmq_socket *socket, const struct text *frames, size_t)
 {
     struct file_limit *limit = container_of(socket, struct file_limit, events);
     struct log *log = &limit->process->log;
@@ -22,7 +22,6 @@ static void on_accepted(struct zmq_socket *socket, const struct text *frames, si
     struct rlimit files;
     uint32_t descriptor;
 
-    (void)count;
     memcpy(&descriptor, frames[0].bytes + sizeof(uint16_t), sizeof descriptor);
     if (getrlimit(RLIMIT_NOFILE, &files) == 0 && descriptor + SPARE_FILES >= files.rlim_cur) {
         (void)shutdown((int)descriptor, SHUT_RDWR); /* libzmq then closes it */
@@ -48,5 +47,5 @@ void file_limit_watch(struct file_limit *limit, struct chat_process *process, st
 /* Without a receiver, the next event would block libzmq's thread. */
 void file_limit_stop(struct file_limit *limit)
 {
-    (void)zmq_socket_monitor(limit->clients->raw, NULL, 0);
+    (void)zmq_socket_monitor(limit->clients->raw, nullptr, 0);
 }

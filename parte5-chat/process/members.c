@@ -22,14 +22,15 @@ static bool add_member(struct chat_members *members, char *entry)
     const char *name = strsep(&entry, "=");
     size_t length = strlen(members->names);
 
-    if (entry == NULL || members->count == SERVERS_MAX || name_check(text_of(name), "SERVERS", NULL) != 0 ||
+    if (entry == nullptr || members->count == SERVERS_MAX ||
+        name_check(text_of(name), "SERVERS", nullptr) != 0 ||
         members_find(members, text_of(name)) != NO_SERVER) {
         return false;
     }
     struct chat_member *member = &members->items[++members->count];
     snprintf(member->name, sizeof member->name, "%s", name);
     snprintf(members->names + length, sizeof members->names - length, "%s%s", length > 0 ? "," : "", name);
-    return target_read(&member->address, entry, NULL) == 0;
+    return target_read(&member->address, entry, nullptr) == 0;
 }
 
 int members_read(struct chat_members *members, const char *fallback, struct error *error)
@@ -38,8 +39,8 @@ int members_read(struct chat_members *members, const char *fallback, struct erro
     char *copy = memory_copy_text(setting, strlen(setting));
     bool valid = true;
 
-    *members = (struct chat_members){0};
-    for (char *rest = copy; valid && rest != NULL;) {
+    *members = (struct chat_members){};
+    for (char *rest = copy; valid && rest != nullptr;) {
         valid = add_member(members, strsep(&rest, ","));
     }
     free(copy);

@@ -36,7 +36,7 @@ struct chat_process {
     struct discards discards;
     struct peer_watch servers;          /* see process_watch_servers */
     int64_t acked_seq[SERVERS_MAX + 1]; /* by server: the seq of its last logged acknowledgement */
-    const struct chat_members *members; /* names a server's peers in the log; else NULL */
+    const struct chat_members *members; /* names a server's peers in the log; else nullptr */
     uv_timer_t tick;
     struct chat_message received;                /* the last decoded message */
     struct buffer encoded;                       /* the last encoded message */
@@ -45,7 +45,7 @@ struct chat_process {
     bool quiet; /* do not log to the screen; set before opening */
     bool running, leaving;
 
-    /* Set before opening; may be NULL. */
+    /* Set before opening; may be nullptr. */
     void (*on_tick)(struct chat_process *, uint64_t now_ms);
     void (*on_leave)(struct chat_process *); /* called before the sockets are closed */
 };
@@ -153,7 +153,7 @@ int give_up_main(char *const names[], size_t count); /* `parte5 give-up server3`
 #define ENVELOPE_FRAMES_MAX  8
 #define ENVELOPE_ADDRESS_MAX 255 /* bytes; the limit of a ROUTER */
 
-_Static_assert(ENVELOPE_FRAMES_MAX + 1 < ZMQ_FRAMES_MAX, "a truncated message must fail envelope_check");
+static_assert(ENVELOPE_FRAMES_MAX + 1 < ZMQ_FRAMES_MAX, "a truncated message must fail envelope_check");
 
 /* Returns the number of envelope frames, even for a malformed message. The first is the address from our own
  * ROUTER. */

@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <utlist.h>
 
-_Static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_STRBYTES, "an encoded hash must fit");
+static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_STRBYTES, "an encoded hash must fit");
 
 static const unsigned long long operations = crypto_pwhash_OPSLIMIT_INTERACTIVE;
 static const size_t memory = crypto_pwhash_MEMLIMIT_INTERACTIVE;
@@ -34,7 +34,7 @@ static bool read_base64(struct text text, unsigned char *bytes, size_t size)
 {
     size_t length = 0;
 
-    return sodium_base642bin(bytes, size, text.bytes, text.length, NULL, &length, NULL,
+    return sodium_base642bin(bytes, size, text.bytes, text.length, nullptr, &length, nullptr,
                              sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0 &&
            length == size;
 }
@@ -94,7 +94,7 @@ static void on_worked(uv_work_t *request, int status)
 
 static void start_next(struct passwords *passwords)
 {
-    while (passwords->waiting != NULL && passwords->running < PASSWORDS_AT_ONCE) {
+    while (passwords->waiting != nullptr && passwords->running < PASSWORDS_AT_ONCE) {
         struct password_task *task = passwords->waiting;
         DL_DELETE(passwords->waiting, task);
         passwords->waiting_count--;
@@ -143,7 +143,7 @@ int passwords_compare(struct passwords *passwords, struct password_task *task, s
 
 void passwords_close(struct passwords *passwords)
 {
-    while (passwords->waiting != NULL) {
+    while (passwords->waiting != nullptr) {
         struct password_task *task = passwords->waiting;
         DL_DELETE(passwords->waiting, task);
         passwords->waiting_count--;

@@ -20,10 +20,10 @@ struct claims {
     long issued_s, expires_s;
 };
 
-/* Returns false if `name` is NULL or not a valid name. */
+/* Returns false if `name` is nullptr or not a valid name. */
 static bool set_user(struct claims *claims, const char *name)
 {
-    if (name == NULL || name_check(text_of(name), "user", NULL) != 0) {
+    if (name == nullptr || name_check(text_of(name), "user", nullptr) != 0) {
         return false;
     }
     snprintf(claims->user, sizeof claims->user, "%s", name);
@@ -31,7 +31,7 @@ static bool set_user(struct claims *claims, const char *name)
 }
 
 /* libjwt 3 replaced the whole API, so sign and verify exist twice. sign returns a token that the caller
- * frees, or NULL. verify checks the signature and reads `user` and `exp`. */
+ * frees, or nullptr. verify checks the signature and reads `user` and `exp`. */
 #if defined(JWT_VERSION_MAJOR) && JWT_VERSION_MAJOR >= 3
 
 /* ---- libjwt 3 ---- */
@@ -58,11 +58,11 @@ static char *sign(const struct token_key *key, const struct claims *claims)
     jwt_value_t expires = {.type = JWT_VALUE_INT, .name = "exp", .int_val = claims->expires_s};
     jwk_set_t *keys = import_key(key);
     jwt_builder_t *builder = jwt_builder_new();
-    bool ready = keys != NULL && builder != NULL && jwt_builder_enable_iat(builder, 0) >= 0 &&
+    bool ready = keys != nullptr && builder != nullptr && jwt_builder_enable_iat(builder, 0) >= 0 &&
                  jwt_builder_setkey(builder, JWT_ALG_HS256, jwks_item_get(keys, 0)) == 0 &&
                  jwt_builder_claim_set(builder, &user) == 0 && jwt_builder_claim_set(builder, &issued) == 0 &&
                  jwt_builder_claim_set(builder, &expires) == 0;
-    char *token = ready ? jwt_builder_generate(builder) : NULL;
+    char *token = ready ? jwt_builder_generate(builder) : nullptr;
 
     jwt_builder_free(builder);
     jwks_free(keys);
@@ -86,7 +86,7 @@ static bool verify(const struct token_key *key, const char *token, struct claims
 {
     jwk_set_t *keys = import_key(key);
     jwt_checker_t *checker = jwt_checker_new();
-    bool valid = keys != NULL && checker != NULL &&
+    bool valid = keys != nullptr && checker != nullptr &&
                  jwt_checker_setkey(checker, JWT_ALG_HS256, jwks_item_get(keys, 0)) == 0 &&
                  jwt_checker_time_leeway(checker, JWT_CLAIM_EXP, -1) == 0 && /* token_check compares `exp` */
                  jwt_checker_setcb(checker, read_claims, claims) == 0 &&
@@ -103,12 +103,12 @@ static bool verify(const struct token_key *key, const char *token, struct claims
 
 static char *sign(const struct token_key *key, const struct claims *claims)
 {
-    jwt_t *jwt = NULL;
+    jwt_t *jwt = nullptr;
     bool ready = jwt_new(&jwt) == 0 && jwt_set_alg(jwt, JWT_ALG_HS256, key->bytes, key->length) == 0 &&
                  jwt_add_grant(jwt, "user", claims->user) == 0 &&
                  jwt_add_grant_int(jwt, "iat", claims->issued_s) == 0 &&
                  jwt_add_grant_int(jwt, "exp", claims->expires_s) == 0;
-    char *token = ready ? jwt_encode_str(jwt) : NULL;
+    char *token = ready ? jwt_encode_str(jwt) : nullptr;
 
     jwt_free(jwt);
     return token;
@@ -122,12 +122,12 @@ static bool names_hs256(struct text token)
     struct text base64 = text_take(&token, '.');
     unsigned char json[CHAT_TOKEN_MAX];
     size_t length;
-    struct json_object header = {0};
-    bool read = sodium_base642bin(json, sizeof json, base64.bytes, base64.length, "=", &length, NULL,
+    struct json_object header = {};
+    bool read = sodium_base642bin(json, sizeof json, base64.bytes, base64.length, "=", &length, nullptr,
                                   sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0 &&
-                json_object_read(&header, (struct text){(const char *)json, length}, NULL) == 0;
-    const struct json_member *algorithm = read ? json_object_get(&header, "alg") : NULL;
-    bool named = algorithm != NULL && algorithm->kind == JSON_STRING && text_is(algorithm->text, "HS256");
+                json_object_read(&header, (struct text){(const char *)json, length}, nullptr) == 0;
+    const struct json_member *algorithm = read ? json_object_get(&header, "alg") : nullptr;
+    bool named = algorithm != nullptr && algorithm->kind == JSON_STRING && text_is(algorithm->text, "HS256");
 
     json_object_free(&header);
     return named;
@@ -135,7 +135,7 @@ static bool names_hs256(struct text token)
 
 static bool verify(const struct token_key *key, const char *token, struct claims *claims)
 {
-    jwt_t *jwt = NULL;
+    jwt_t *jwt = nullptr;
     bool valid = names_hs256(text_of(token)) && jwt_decode(&jwt, token, key->bytes, key->length) == 0 &&
                  jwt_get_alg(jwt) == JWT_ALG_HS256 && set_user(claims, jwt_get_grant(jwt, "user"));
 
@@ -159,7 +159,7 @@ int token_make(const struct token_key *key, struct text user, int64_t now_s, int
 
     text_copy(claims.user, sizeof claims.user, user);
     char *encoded = sign(key, &claims);
-    if (encoded == NULL) {
+    if (encoded == nullptr) {
         return error_set(error, ERROR_PROCESS, "libjwt cannot sign a token");
     }
     snprintf(token->text, sizeof token->text, "%s", encoded);
@@ -172,10 +172,10 @@ bool token_check(const struct token_key *key, struct text token, int64_t now_s,
                  char user[NAME_MAX_LENGTH + 1])
 {
     struct token copy;
-    struct claims claims = {0};
+    struct claims claims = {};
 
     if (token.length == 0 || token.length > CHAT_TOKEN_MAX ||
-        memchr(token.bytes, '\0', token.length) != NULL) {
+        memchr(token.bytes, '\0', token.length) != nullptr) {
         return false;
     }
     text_copy(copy.text, sizeof copy.text, token);
@@ -255,8 +255,9 @@ static int read_key(int descriptor, const char *path, struct token_key *key, str
                       error);
     }
     /* Without an end pointer, sodium_hex2bin fails unless all characters are digits. */
-    bool valid = read(descriptor, digits, sizeof digits) == FILE_LENGTH && digits[FILE_LENGTH - 1] == '\n' &&
-                 sodium_hex2bin(key->bytes, FILE_KEY_LENGTH, digits, FILE_LENGTH - 1, NULL, NULL, NULL) == 0;
+    bool valid =
+        read(descriptor, digits, sizeof digits) == FILE_LENGTH && digits[FILE_LENGTH - 1] == '\n' &&
+        sodium_hex2bin(key->bytes, FILE_KEY_LENGTH, digits, FILE_LENGTH - 1, nullptr, nullptr, nullptr) == 0;
     key->length = FILE_KEY_LENGTH;
     sodium_memzero(digits, sizeof digits);
     if (!valid) {

@@ -36,7 +36,7 @@ struct server_mode {
 
     /* Runs before the log is open. */
     void (*read_settings)(struct server *);
-    /* Returns the folder if all servers share it, else NULL. A signal may end it early. */
+    /* Returns the folder if all servers share it, else nullptr. A signal may end it early. */
     const char *(*open_data)(struct server *);
     /* Starts the rules, and opens the sockets except the publisher. */
     void (*start)(struct server *);
@@ -68,7 +68,7 @@ struct server_mode {
     void (*send_to_peer)(struct server *, unsigned to, struct chat_message *, enum chat_direction);
     /* Forwards a client's request to the leader. Returns false if none is known. */
     bool (*forward)(struct server *, const struct text *frames, size_t count);
-    /* Returns the refusal for a client while this server waits for others, or NULL. */
+    /* Returns the refusal for a client while this server waits for others, or nullptr. */
     const char *(*waiting_reason)(const struct server *);
     /* Called before a commit, and at the exit: send or drop the messages that are being collected. */
     void (*send_batches)(struct server *);
@@ -118,9 +118,9 @@ enum server_disk {
 
 struct server {
     const struct server_mode *mode;
-    struct replicated_state *replicated; /* NULL unless COORDINATION=bully */
-    struct shared_state *shared;         /* NULL unless COORDINATION=lease */
-    struct server_accounts *accounts;    /* NULL unless ACCOUNTS=passwords */
+    struct replicated_state *replicated; /* nullptr unless COORDINATION=bully */
+    struct shared_state *shared;         /* nullptr unless COORDINATION=lease */
+    struct server_accounts *accounts;    /* nullptr unless ACCOUNTS=passwords */
 
     struct chat_process process;
     struct chat_members members;
@@ -257,7 +257,7 @@ void server_refuse_pending_writes(struct server *server, const char *why);
 /* ---- server_accounts.c ---- */
 
 /* Reads ACCOUNTS, TOKEN_HOURS and JWT_SECRET, or exits. Without JWT_SECRET the secret is a file in `folder`.
- * If `folder` is NULL, JWT_SECRET is required. */
+ * If `folder` is nullptr, JWT_SECRET is required. */
 void server_open_accounts(struct server *server, const char *folder);
 void server_close_accounts(struct server *server);
 

@@ -52,7 +52,7 @@ struct text server_new_token(struct server *server, struct text user, struct tok
     if (token_make(&server->accounts->key, user, clock_wall_us() / 1000000, server->accounts->token_s, token,
                    &error) != 0) {
         log_say(&server->process.log, LOG_ERROR, "discard", "%s", error.text);
-        return (struct text){0};
+        return (struct text){};
     }
     return text_of(token->text);
 }
@@ -114,14 +114,14 @@ static bool has_password(const struct password_task *task, struct text password)
 static struct password_request *find_retry(struct password_request *entry, const struct chat_message *message,
                                            struct uuid id)
 {
-    for (; entry != NULL; entry = entry->next) {
+    for (; entry != nullptr; entry = entry->next) {
         bool is_same_request = entry->service == message->service && strcmp(id.text, entry->id.text) == 0 &&
                                text_is(message->user, entry->user);
         if (is_same_request && has_password(&entry->task, message->password)) {
             return entry;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true after refusing a login that comes too soon after wrong passwords. */
@@ -186,7 +186,7 @@ static void on_password_checked(struct password_task *task)
     const struct client_request request = {&process->received, entry->frames, entry->count};
 
     if (!process->leaving &&
-        process_decode(process, CHAT_REQUEST, entry->frames[entry->count - 1], NULL) == 0) {
+        process_decode(process, CHAT_REQUEST, entry->frames[entry->count - 1], nullptr) == 0) {
         finish_password_request(entry->server, &request, task);
     }
     wipe(&process->received);
@@ -199,7 +199,8 @@ static void check_password(struct server *server, const struct client_request *r
     const struct chat_message *message = request->message;
     struct passwords *passwords = &server->accounts->passwords;
     const struct chat_topic *user = chat_find(server->chat.users, message->user);
-    struct text hash = user != NULL && user->registered != NULL ? user->registered->body : (struct text){0};
+    struct text hash =
+        user != nullptr && user->registered != nullptr ? user->registered->body : (struct text){};
     struct password_request *entry = memory_new(sizeof *entry);
     struct error error;
 
@@ -234,7 +235,7 @@ static void hear_password_request(struct server *server, const struct client_req
         server_refuse(server, request, CHAT_LOGIN_TOO_LONG);
     } else if (!server_leads(server)) {
         server_forward_or_refuse(server, request);
-    } else if (retried != NULL) { /* the retry may have a new envelope */
+    } else if (retried != nullptr) { /* the retry may have a new envelope */
         free_frames(retried);
         copy_frames(retried, request);
     } else if (needs_new_hash(server, request) || !refuse_if_throttled(server, request)) {
@@ -246,12 +247,12 @@ static void hear_password_request(struct server *server, const struct client_req
 
 static int open_key(struct token_key *key, const char *folder, struct error *error)
 {
-    const char *secret = config_text("JWT_SECRET", NULL);
+    const char *secret = config_text("JWT_SECRET", nullptr);
 
-    if (secret != NULL) {
+    if (secret != nullptr) {
         return token_key_from_text(key, text_of(secret), error);
     }
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return error_set(error, ERROR_CONFIG, "JWT_SECRET is not set: give all servers the same secret");
     }
     return token_key_from_folder(key, folder, error);
@@ -259,7 +260,7 @@ static int open_key(struct token_key *key, const char *folder, struct error *err
 
 void server_open_accounts(struct server *server, const char *folder)
 {
-    static const char *const kinds[] = {"none", "passwords", NULL};
+    static const char *const kinds[] = {"none", "passwords", nullptr};
     static struct server_accounts accounts;
     struct chat_process *process = &server->process;
     bool has_passwords = process_read_choice(process, "ACCOUNTS", kinds) == 1;
@@ -282,11 +283,11 @@ void server_check_accounts(struct server *server)
 {
     struct error error;
 
-    if (server->accounts != NULL) {
+    if (server->accounts != nullptr) {
         return;
     }
-    for (const struct chat_topic *user = server->chat.users; user != NULL; user = user->hh.next) {
-        if (user->registered != NULL) {
+    for (const struct chat_topic *user = server->chat.users; user != nullptr; user = user->hh.next) {
+        if (user->registered != nullptr) {
             error_set(&error, ERROR_CONFIG,
                       "this chat has passwords: start this server with ACCOUNTS=passwords");
             server_exit(server, &error);
@@ -296,7 +297,7 @@ void server_check_accounts(struct server *server)
 
 void server_close_accounts(struct server *server)
 {
-    if (server->accounts != NULL) {
+    if (server->accounts != nullptr) {
         passwords_close(&server->accounts->passwords);
     }
 }
@@ -305,7 +306,7 @@ bool server_admit(struct server *server, const struct client_request *request)
 {
     enum chat_service service = request->message->service;
 
-    if (server->accounts == NULL) {
+    if (server->accounts == nullptr) {
         return true;
     }
     if (service == SERVICE_REGISTER || service == SERVICE_LOGIN) {

@@ -11,7 +11,7 @@
 struct uuid client_request_id(const struct client_request *request)
 {
     struct ticket ticket;
-    struct uuid id = {0};
+    struct uuid id = {};
 
     if (request->message->request_id.length > 0) {
         text_copy(id.text, sizeof id.text, request->message->request_id);
@@ -29,7 +29,7 @@ void server_reply(struct server *server, const struct client_request *request, s
 
 bool server_has_applied(const struct server *server, struct text request_id)
 {
-    return request_id.length > 0 && chat_find_request(&server->chat, request_id) != NULL;
+    return request_id.length > 0 && chat_find_request(&server->chat, request_id) != nullptr;
 }
 
 void server_refuse(struct server *server, const struct client_request *request, const char *why)

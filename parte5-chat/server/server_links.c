@@ -91,11 +91,12 @@ static void greet(struct server *server, unsigned peer)
                                           .blocked = is_blocked(&server->replicated->links[peer])};
 
     buffer_clear(encoded);
-    (void)chat_message_encode(&greeting, CHAT_ANSWER, CHAT_MESSAGEPACK, CHAT_PEER_MESSAGE_MAX, encoded, NULL);
+    (void)chat_message_encode(&greeting, CHAT_ANSWER, CHAT_MESSAGEPACK, CHAT_PEER_MESSAGE_MAX, encoded,
+                              nullptr);
     route.frames[route.count++] = text_of(SERVER_ANSWER_FRAME);
     route.frames[route.count++] = text_of(greeting_frame);
     route.frames[route.count++] = buffer_text(encoded);
-    (void)zmq_socket_send(route.socket, route.frames, route.count, NULL); /* the next one repeats it */
+    (void)zmq_socket_send(route.socket, route.frames, route.count, nullptr); /* the next one repeats it */
 }
 
 /* `address` is that of the greeting's connection at the listener, or SERVER_RETURN_FRAME. */
@@ -116,7 +117,7 @@ bool server_hear_greeting(struct server *server, const struct text *frames, size
     if (count != 4 || !text_is(frames[1], SERVER_ANSWER_FRAME) || !text_is(frames[2], greeting_frame)) {
         return false;
     }
-    if (process_decode(&server->process, CHAT_ANSWER, frames[3], NULL) != 0 ||
+    if (process_decode(&server->process, CHAT_ANSWER, frames[3], nullptr) != 0 ||
         !server_is_peer(server, (unsigned)greeting->from) || greeting->to_rank != server->self) {
         return true;
     }
@@ -154,7 +155,7 @@ static void tick_link(struct server *server, unsigned peer, uint64_t passed_ms)
     if (link->greeting_age_ms >= state->timeout_ms) {
         link->greetings = 0;
         link->has_broker = false;
-        state->identities[peer] = (struct identity){0};
+        state->identities[peer] = (struct identity){};
     }
     link->return_path_ms = uses_return_path(link) ? link->return_path_ms + passed_ms : 0;
     if (is_blocked(link) && !was_blocked) {

@@ -96,7 +96,7 @@ void server_tick_summary(struct server *server, uint64_t now_ms)
     struct log *log = &server->process.log;
     bool has_news = summary->changes > 0 || summary->clock_rounds > 0 || !summary->has_logged;
     /* Under Compose the bots write all the time, and all servers share one screen with the guide. */
-    bool hurries = has_news && log->options.group == NULL;
+    bool hurries = has_news && log->options.group == nullptr;
 
     if (summary->since_ms == 0) {
         summary->since_ms = now_ms;

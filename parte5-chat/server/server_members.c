@@ -32,7 +32,7 @@ static void watch_backup(struct server *server, unsigned peer, uint64_t passed_m
 
     if (!replication_leads(&server->replication) ||
         server->replication.as_primary.members[peer].state == MEMBER_OUT) {
-        link->backup = (struct peer_watch){0};
+        link->backup = (struct peer_watch){};
     } else if (link->quiet_ms < half_timeout_ms) {
         peer_watch_hear(&link->backup, &server->process.log, name);
     } else {
@@ -44,7 +44,7 @@ static void watch_backup(struct server *server, unsigned peer, uint64_t passed_m
 static void log_recovery_wait(struct server *server, uint64_t peers)
 {
     struct log *log = &server->process.log;
-    struct buffer names = {0};
+    struct buffer names = {};
 
     for (unsigned peer = 1; peer <= server->members.count; peer++) {
         if (peers & SERVER_BIT(peer)) {
@@ -172,7 +172,7 @@ static void report_missing_servers(struct server *server)
 {
     struct replicated_state *state = server->replicated;
     bool is_new = server->chat.changes.count == 0; /* the others may only be starting */
-    struct buffer names = {0};
+    struct buffer names = {};
 
     (void)replication_missing(&server->replication, &names);
     add_loading_peers(server, &names);
@@ -237,5 +237,5 @@ const char *server_waiting_reason(const struct server *server)
     if (just_fell_silent && server->members.count > 1) {
         return CHAT_NO_PRIMARY; /* another server will take over */
     }
-    return NULL;
+    return nullptr;
 }

@@ -25,9 +25,9 @@ static const char pass_frame[] = "pass";
 static bool follows(const struct replication_message *batch, const struct replication_message *message)
 {
     size_t count = batch->changes.list.count;
-    const struct change *last = count > 0 ? batch->changes.list.items[count - 1] : NULL;
+    const struct change *last = count > 0 ? batch->changes.list.items[count - 1] : nullptr;
 
-    bool is_next = last != NULL && last->seq == message->changes.after_seq &&
+    bool is_next = last != nullptr && last->seq == message->changes.after_seq &&
                    last->epoch == message->changes.after_epoch;
     bool fits = count + message->changes.list.count <= REPLICATION_CHANGES_MAX;
     return is_next && fits && !batch->changes.from_start && !message->changes.from_start;
@@ -117,7 +117,7 @@ void server_send_replication(struct server *server, unsigned to, const struct re
     flush_batch(server, to); /* keep the order */
     if (message->type == MESSAGE_CHANGES || message->type == MESSAGE_ACK) {
         state->batches[to] = *message;
-        state->batches[to].changes.list = (struct change_list){0};
+        state->batches[to].changes.list = (struct change_list){};
         change_list_copy(&state->batches[to].changes.list, &message->changes.list, 0);
         state->batched |= SERVER_BIT(to);
     } else {
@@ -207,7 +207,7 @@ static int decode(struct server *server, enum chat_direction direction, struct t
 
 static void hear_replication(struct server *server, const struct replication_message *message)
 {
-    struct replication_actions actions = {0};
+    struct replication_actions actions = {};
 
     server->replicated->loading_peers &= ~SERVER_BIT(message->from);
     if (!server_is_mute(server)) {
@@ -228,7 +228,7 @@ static void hear_replication(struct server *server, const struct replication_mes
 /* Handles `parte5 give-up`. */
 static int hear_give_up(struct server *server, struct text names, struct error *error)
 {
-    struct replication_actions actions = {0};
+    struct replication_actions actions = {};
     int code = replication_give_up(&server->replication, names, &actions, error);
 
     if (code != 0) {
@@ -286,7 +286,7 @@ static void hear_message(struct server *server, const struct text *frames, size_
 
 static bool is_forwarded(const struct text *frames, size_t count)
 {
-    return count > 3 && text_is(frames[1], pass_frame) && envelope_check(frames + 3, count - 3, NULL) == 0;
+    return count > 3 && text_is(frames[1], pass_frame) && envelope_check(frames + 3, count - 3, nullptr) == 0;
 }
 
 static enum chat_direction direction_of(const struct text *frames, size_t count)
@@ -420,7 +420,8 @@ static struct text sender_of(struct server *server, const struct zmq_socket *soc
     if (is_forwarded(frames, count)) {
         return frames[2];
     }
-    (void)decode(server, direction_of(frames, count), frames[count - 1], NULL); /* an error leaves `from` 0 */
+    (void)decode(server, direction_of(frames, count), frames[count - 1],
+                 nullptr); /* an error leaves `from` 0 */
     return server->replicated->names[server->process.received.from];
 }
 
@@ -429,7 +430,7 @@ static void refuse_while_loading(struct server *server, const struct text *frame
 {
     const struct chat_message *request = &server->process.received;
 
-    if (decode(server, CHAT_REQUEST, frames[count - 1], NULL) == 0 &&
+    if (decode(server, CHAT_REQUEST, frames[count - 1], nullptr) == 0 &&
         request->service != SERVICE_REPLICATE_PING) {
         struct chat_message refusal = chat_message_refusal(request, CHAT_READS_FILES);
         process_answer(&server->replicated->listener, frames, count,
@@ -440,7 +441,7 @@ static void refuse_while_loading(struct server *server, const struct text *frame
 static void on_message(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct server *server = container_of(socket->hub, struct server, process.hub);
-    struct text sender = {0}; /* only the simulated faults need it */
+    struct text sender = {}; /* only the simulated faults need it */
 
     if (socket == &server->replicated->listener && server_hear_greeting(server, frames, count)) {
         return;
@@ -450,7 +451,7 @@ static void on_message(struct zmq_socket *socket, const struct text *frames, siz
     }
     if (server->loading) {
         refuse_while_loading(server, frames, count);
-    } else if (sender.bytes != NULL) {
+    } else if (sender.bytes != nullptr) {
         bad_network_receive(&server->network, sender, socket, frames, count);
     } else {
         on_frames(socket, frames, count);
@@ -465,7 +466,7 @@ static void on_peer_answer(struct zmq_socket *socket, const struct text *frames,
 
     if (count > 2 && text_is(frames[0], SERVER_RETURN_FRAME)) {
         on_message(&server->replicated->listener, frames, count);
-    } else if (decode(server, CHAT_ANSWER, frames[count - 1], NULL) == 0 &&
+    } else if (decode(server, CHAT_ANSWER, frames[count - 1], nullptr) == 0 &&
                text_is(server->process.received.description, CHAT_READS_FILES)) {
         server->replicated->loading_peers |= SERVER_BIT(socket - server->replicated->peers);
     }

@@ -5,7 +5,7 @@
 
 #define HISTORY_DEFAULT 50
 
-/* Returns the channel or the user whose history is requested, or NULL. */
+/* Returns the channel or the user whose history is requested, or nullptr. */
 static const struct chat_topic *topic_of(const struct chat *chat, const struct chat_message *request)
 {
     if (request->channel.length > 0) {
@@ -51,7 +51,7 @@ static void add_history(const struct server *server, const struct chat_message *
     for (size_t i = count - MIN(fitting, wanted); i < count; i++) {
         change_list_add(&answer->messages, changes[i]);
     }
-    if (request->channel.length > 0 && topic == NULL) {
+    if (request->channel.length > 0 && topic == nullptr) {
         answer->description = text_of(CHAT_NO_CHANNEL);
     }
 }

@@ -101,7 +101,7 @@ static bool owns_epoch(const struct server *server)
 {
     int64_t highest;
 
-    return may_serve(server) && lock_file_last(&server->shared->lock, &highest, NULL) == 0 &&
+    return may_serve(server) && lock_file_last(&server->shared->lock, &highest, nullptr) == 0 &&
            highest == server->shared->lock.epoch;
 }
 
@@ -143,7 +143,7 @@ static void watch_leader(struct server *server, uint64_t passed_ms)
 /* A server with the volume of another chat must not lead. */
 static bool check_presence(struct server *server, uint64_t passed_ms)
 {
-    struct coordinations list = {0};
+    struct coordinations list = {};
 
     if (server_confirm_volume(server, passed_ms)) {
         watch_leader(server, passed_ms);
@@ -218,7 +218,7 @@ static void take_over(uv_work_t *work)
     struct takeover *takeover = &server->shared->takeover;
     struct log log; /* the server's own log is not thread-safe */
 
-    (void)log_open(&log, &server->process.log.options, NULL); /* on failure it logs to the screen only */
+    (void)log_open(&log, &server->process.log.options, nullptr); /* on failure it logs to the screen only */
     takeover->code = volume_open_epoch(&takeover->store, server->shared->lock.folder, takeover->epoch, &log,
                                        &takeover->chat, &takeover->error);
     log_close(&log);
@@ -234,7 +234,7 @@ static void fail_to_lead(struct server *server, const struct error *why)
 static void begin_to_lead(struct server *server)
 {
     struct takeover *takeover = &server->shared->takeover;
-    struct replication_actions actions = {0};
+    struct replication_actions actions = {};
 
     server->store = takeover->store;
     server->chat = takeover->chat;
@@ -281,7 +281,7 @@ static void lead(struct server *server, int64_t epoch)
     if (!takeover->busy) { /* otherwise on_taken_over calls this function again */
         takeover->busy = true;
         takeover->epoch = epoch;
-        takeover->chat = (struct chat){0};
+        takeover->chat = (struct chat){};
         takeover->work.data = server;
         uv_queue_work(&server->process.runtime.loop, &takeover->work, take_over, on_taken_over);
     }
@@ -334,38 +334,26 @@ static void leave(struct server *server, struct coordinations *out)
 
 /* ---- no peers ---- */
 
-static void ignore_action(struct server *server, const struct replication_action *action)
+static void ignore_action(struct server *, const struct replication_action *)
 {
-    (void)server;
-    (void)action;
 }
 
-static void send_nothing(struct server *server, unsigned to, struct chat_message *message,
-                         enum chat_direction direction)
+static void send_nothing(struct server *, unsigned, struct chat_message *, enum chat_direction)
 {
-    (void)server;
-    (void)to;
-    (void)message;
-    (void)direction;
 }
 
-static bool forward_nothing(struct server *server, const struct text *frames, size_t count)
+static bool forward_nothing(struct server *, const struct text *, size_t)
 {
-    (void)server;
-    (void)frames;
-    (void)count;
     return false;
 }
 
-static const char *never_waits(const struct server *server)
+static const char *never_waits(const struct server *)
 {
-    (void)server;
-    return NULL;
+    return nullptr;
 }
 
-static void no_batches(struct server *server)
+static void no_batches(struct server *)
 {
-    (void)server;
 }
 
 const struct server_mode server_shared = {

@@ -51,7 +51,7 @@ struct shared_state {
 
 /* ---- server_volume.c ---- */
 
-/* Waits for the chat's volume, or creates it, and opens `lock`. Returns the folder, or NULL if the server
+/* Waits for the chat's volume, or creates it, and opens `lock`. Returns the folder, or nullptr if the server
  * must stop first. Exits after an error. */
 const char *server_open_volume(struct server *server);
 

@@ -28,10 +28,10 @@ static struct pending_write *find_pending(const struct server *server, struct te
     return pending;
 }
 
-/* Accepts NULL. */
+/* Accepts nullptr. */
 static void forget_pending(struct server *server, struct pending_write *pending)
 {
-    if (pending == NULL) {
+    if (pending == nullptr) {
         return;
     }
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer misses that the last item frees the table */
@@ -44,7 +44,7 @@ void server_forget_pending_writes(struct server *server, bool all)
     uint64_t now_ms = server_rules_ms(server);
     struct pending_write *pending = server->pending_writes; /* the oldest is first */
 
-    while (pending != NULL && (all || now_ms - pending->since_ms >= PENDING_WRITES_WAIT_MS)) {
+    while (pending != nullptr && (all || now_ms - pending->since_ms >= PENDING_WRITES_WAIT_MS)) {
         struct pending_write *next = pending->hh.next;
         forget_pending(server, pending);
         pending = next;
@@ -63,7 +63,7 @@ static struct chat_message answer_to(const struct pending_write *pending)
 
 void server_refuse_pending_writes(struct server *server, const char *why)
 {
-    for (struct pending_write *pending = server->pending_writes; pending != NULL;
+    for (struct pending_write *pending = server->pending_writes; pending != nullptr;
          pending = pending->hh.next) {
         if (!server_has_applied(server, text_of(pending->request_id))) {
             struct chat_message answer = answer_to(pending);
@@ -79,7 +79,7 @@ void server_refuse_pending_writes(struct server *server, const char *why)
 static bool has_room_for(const struct server *server, struct text request_id)
 {
     return HASH_COUNT(server->pending_writes) < PENDING_WRITES_MAX ||
-           find_pending(server, request_id) != NULL;
+           find_pending(server, request_id) != nullptr;
 }
 
 /* Registers the client for the answer. */
@@ -105,12 +105,12 @@ void server_answer_write(struct server *server, struct change *change)
     struct pending_write *pending = find_pending(server, change->request_id);
     struct token token;
 
-    if (pending == NULL) {
+    if (pending == nullptr) {
         return;
     }
     struct chat_message answer = answer_to(pending);
     server_trace_reply(server, change);
-    if (change->type == CHANGE_LOGIN && server->accounts != NULL) {
+    if (change->type == CHANGE_LOGIN && server->accounts != nullptr) {
         answer.token = server_new_token(server, change->user, &token);
     }
     if (pending->has_client_id && (change->type == CHANGE_LOGIN || change->type == CHANGE_SUBSCRIBE)) {
@@ -124,7 +124,7 @@ void server_answer_write(struct server *server, struct change *change)
 
 void server_submit_write(struct server *server, const struct client_request *request, struct change change)
 {
-    struct replication_actions actions = {0};
+    struct replication_actions actions = {};
     struct uuid id = client_request_id(request);
     struct error error;
 

@@ -22,11 +22,12 @@ static const struct field *first_field(uint64_t set)
 /* ---- decoding one value ---- */
 
 /* The type that each kind of field has on the wire. */
-static const enum pack_kind pack_kinds[] = {
-    [FIELD_TEXT] = PACK_STRING,    [FIELD_NAME] = PACK_STRING,    [FIELD_UUID] = PACK_STRING,
-    [FIELD_NUMBER] = PACK_INTEGER, [FIELD_MOMENT] = PACK_INTEGER, [FIELD_FLAG] = PACK_BOOLEAN,
-    [FIELD_STATUS] = PACK_STRING,  [FIELD_TYPE] = PACK_STRING,    [FIELD_NAMES] = PACK_ARRAY,
-    [FIELD_RANKS] = PACK_ARRAY,    [FIELD_HISTORY] = PACK_ARRAY,  [FIELD_CHANGES] = PACK_ARRAY};
+static const enum pack_kind pack_kinds[] = {[FIELD_TEXT] = PACK_STRING,    [FIELD_NAME] = PACK_STRING,
+                                            [FIELD_UUID] = PACK_STRING,    [FIELD_NUMBER] = PACK_INTEGER,
+                                            [FIELD_MOMENT] = PACK_INTEGER, [FIELD_FLAG] = PACK_BOOLEAN,
+                                            [FIELD_STATUS] = PACK_STRING,  [FIELD_TYPE] = PACK_STRING,
+                                            [FIELD_NAMES] = PACK_ARRAY,    [FIELD_RANKS] = PACK_ARRAY,
+                                            [FIELD_HISTORY] = PACK_ARRAY,  [FIELD_CHANGES] = PACK_ARRAY};
 
 static int missing(const char *name, struct error *error)
 {
@@ -149,10 +150,10 @@ static int add_change(enum field_kind kind, const struct chat_message *item, str
     struct change fields = kind == FIELD_HISTORY ? change_from_publication(item) : change_from_item(item);
 
     if (kind == FIELD_HISTORY) {
-        if (fields.user.bytes == NULL) {
+        if (fields.user.bytes == nullptr) {
             return missing("user", error);
         }
-        if (fields.target.bytes == NULL) {
+        if (fields.target.bytes == nullptr) {
             return missing(fields.type == CHANGE_MESSAGE ? "dst" : "channel", error);
         }
     }
@@ -177,7 +178,7 @@ static int read_item(struct pack_reader *reader, const struct field *field, void
         *memory_add(names->items, names->count, names->capacity) = value.text;
         return name_check(value.text, field->name, error);
     }
-    struct chat_message item = {0};
+    struct chat_message item = {};
     int code = read_fields(reader, value.count, chat_item_sets(field->kind), &item, error);
     if (field->kind == FIELD_RANKS) {
         struct chat_ranks *ranks = list;
@@ -255,10 +256,10 @@ static struct text read_key(struct pack_reader *reader)
         return key.text;
     }
     pack_skip(reader, &key);
-    return (struct text){0};
+    return (struct text){};
 }
 
-/* Returns the allowed field with this name, or NULL. */
+/* Returns the allowed field with this name, or nullptr. */
 static const struct field *find_field(struct text name, uint64_t allowed)
 {
     for (; allowed != 0; allowed &= allowed - 1) {
@@ -267,7 +268,7 @@ static const struct field *find_field(struct text name, uint64_t allowed)
             return field;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Some encoders write every member of a struct, and "" for a name that is not set. */
@@ -279,10 +280,10 @@ static bool is_absent(const struct field *field, const struct pack_value *value,
            (is_optional_name && value->kind == PACK_STRING && value->text.length == 0);
 }
 
-/* `error` may be NULL. */
+/* `error` may be nullptr. */
 static int pass_on(const struct error *why, struct error *error)
 {
-    if (error != NULL) {
+    if (error != nullptr) {
         *error = *why;
     }
     return why->code;
@@ -298,7 +299,7 @@ static int read_fields(struct pack_reader *reader, uint32_t pairs, struct field_
     for (uint32_t i = 0; i < pairs; i++) {
         const struct field *field = find_field(read_key(reader), sets.allowed);
         struct pack_value value = pack_read(reader);
-        if (field == NULL || is_absent(field, &value, sets)) {
+        if (field == nullptr || is_absent(field, &value, sets)) {
             pack_skip(reader, &value);
             continue;
         }
@@ -383,18 +384,18 @@ static int read_channels_of_sheet(const struct outer_map *outer, struct chat_mes
     const uint64_t users = FIELD_BIT(FIELD_CODE_USERS);
     struct pack_reader reader = outer->data_reader;
 
-    if (read_fields(&reader, outer->data.count, (struct field_sets){users, users}, message, NULL) != 0) {
+    if (read_fields(&reader, outer->data.count, (struct field_sets){users, users}, message, nullptr) != 0) {
         return missing("channels", error);
     }
     message->channels = message->users;
-    message->users = (struct chat_names){0};
+    message->users = (struct chat_names){};
     return 0;
 }
 
 static int read_message(struct chat_message *message, enum chat_direction direction, struct text packed,
                         struct error *error)
 {
-    struct outer_map outer = {0};
+    struct outer_map outer = {};
     int code = read_outer_map(packed, &outer, error);
 
     if (code == 0) {
@@ -411,7 +412,7 @@ static int read_message(struct chat_message *message, enum chat_direction direct
     }
     if (code != 0) { /* the refusal needs the request id, even if it follows the bad field */
         struct field_sets only_id = {.allowed = FIELD_BIT(FIELD_CODE_REQUEST_ID)};
-        (void)read_fields(&outer.data_reader, outer.data.count, only_id, message, NULL);
+        (void)read_fields(&outer.data_reader, outer.data.count, only_id, message, nullptr);
     }
     return code;
 }
@@ -440,7 +441,7 @@ static void reset(struct chat_message *message, enum chat_service service, enum 
 
 void chat_message_free(struct chat_message *message)
 {
-    reset(message, 0, 0, (struct text){0});
+    reset(message, 0, 0, (struct text){});
     buffer_free(&message->unpacked);
 }
 
@@ -449,7 +450,7 @@ int chat_message_decode(struct chat_message *message, enum chat_direction direct
 {
     int code = 0;
 
-    reset(message, SERVICE_ERROR, is_json(bytes) ? CHAT_JSON : CHAT_MESSAGEPACK, (struct text){0});
+    reset(message, SERVICE_ERROR, is_json(bytes) ? CHAT_JSON : CHAT_MESSAGEPACK, (struct text){});
     if (bytes.length > limit) {
         return error_set(error, ERROR_TOO_LONG, "%zu bytes long, at most %zu are allowed", bytes.length,
                          limit);
@@ -469,7 +470,7 @@ int chat_message_decode(struct chat_message *message, enum chat_direction direct
 
 int change_from_json(struct text json, struct change *fields, struct buffer *unpacked, struct error *error)
 {
-    struct chat_message item = {0};
+    struct chat_message item = {};
 
     buffer_clear(unpacked);
     int code = pack_from_json(json, unpacked, error);
@@ -623,7 +624,7 @@ int chat_message_encode(const struct chat_message *message, enum chat_direction 
     pack_text(&packer, text_of("data"));
     write_fields(&packer, sets, message);
     if (encoding == CHAT_JSON) {
-        struct buffer json = {0};
+        struct buffer json = {};
         pack_to_json((struct text){out->bytes + before, out->length - before}, &json);
         out->length = before;
         buffer_add_text(out, buffer_text(&json));
@@ -639,7 +640,7 @@ int chat_message_encode(const struct chat_message *message, enum chat_direction 
 
 void change_to_json(const struct change *change, struct buffer *out)
 {
-    struct buffer packed = {0};
+    struct buffer packed = {};
     msgpack_packer packer = pack_onto(&packed);
 
     write_change(&packer, FIELD_CHANGES, change);

@@ -83,7 +83,7 @@ struct chat_message message_from_change(const struct change *change)
 
 struct change change_from_publication(const struct chat_message *publication)
 {
-    bool is_private = publication->source.bytes != NULL;
+    bool is_private = publication->source.bytes != nullptr;
 
     return (struct change){.type = is_private ? CHANGE_MESSAGE : CHANGE_PUBLISH,
                            .request_id = publication->request_id,
@@ -129,11 +129,13 @@ size_t history_that_fits(struct change *const *changes, size_t count, enum chat_
 
 /* ---- messages of the replication ---- */
 
-static const enum chat_service replication_services[] = {
-    [MESSAGE_ASK] = SERVICE_REPLICATE_ASK,     [MESSAGE_ANSWER] = SERVICE_REPLICATE_ANSWER,
-    [MESSAGE_FETCH] = SERVICE_REPLICATE_FETCH, [MESSAGE_CHANGES] = SERVICE_REPLICATE_CHANGES,
-    [MESSAGE_ACK] = SERVICE_REPLICATE_ACK,     [MESSAGE_REFUSE] = SERVICE_REPLICATE_REFUSE,
-    [MESSAGE_PING] = SERVICE_REPLICATE_PING};
+static const enum chat_service replication_services[] = {[MESSAGE_ASK] = SERVICE_REPLICATE_ASK,
+                                                         [MESSAGE_ANSWER] = SERVICE_REPLICATE_ANSWER,
+                                                         [MESSAGE_FETCH] = SERVICE_REPLICATE_FETCH,
+                                                         [MESSAGE_CHANGES] = SERVICE_REPLICATE_CHANGES,
+                                                         [MESSAGE_ACK] = SERVICE_REPLICATE_ACK,
+                                                         [MESSAGE_REFUSE] = SERVICE_REPLICATE_REFUSE,
+                                                         [MESSAGE_PING] = SERVICE_REPLICATE_PING};
 
 /* The service for a message with a single change. The assignment names four of them. */
 static enum chat_service service_of_change(enum change_type type)
@@ -242,7 +244,7 @@ struct chat_message message_from_coordination(const struct coordination_message 
     return (struct chat_message){.service = service,
                                  .from = source->from,
                                  .epoch = source->epoch,
-                                 .coordinator = service == SERVICE_SERVERS ? self : (struct text){0},
+                                 .coordinator = service == SERVICE_SERVERS ? self : (struct text){},
                                  .election = text_of("OK")};
 }
 
@@ -291,20 +293,20 @@ int names_answer(const struct chat *chat, const struct chat_message *request, st
 
     if (request->after.length > 0) {
         topic = chat_find(topic, request->after);
-        if (topic == NULL) {
+        if (topic == nullptr) {
             return error_set(error, ERROR_FIELD_VALUE, "after: %.*s is not known", (int)request->after.length,
                              request->after.bytes);
         }
         topic = topic->hh.next;
     }
-    for (; topic != NULL; topic = topic->hh.next) {
+    for (; topic != nullptr; topic = topic->hh.next) {
         size += copies * size_in_list(topic->name, request->encoding);
         if (size > CHAT_MESSAGE_MAX) {
             break;
         }
         *memory_add(names->items, names->count, names->capacity) = topic->name;
     }
-    answer->more = topic != NULL;
+    answer->more = topic != nullptr;
     return 0;
 }
 

@@ -66,7 +66,7 @@ static struct pack_value fail(struct pack_reader *reader, int code)
 
 static struct pack_value cut_short(struct pack_reader *reader)
 {
-    struct error *error = reader->code == 0 ? reader->error : NULL; /* keep the first error */
+    struct error *error = reader->code == 0 ? reader->error : nullptr; /* keep the first error */
 
     return fail(reader, error_set(error, ERROR_NOT_MESSAGEPACK, "not MessagePack: cut short"));
 }
@@ -242,7 +242,7 @@ static void add_number(struct from_json *from, struct text digits)
         msgpack_pack_int64(&from->packer, integer);
     } else {
         char *copy = memory_copy_text(digits.bytes, digits.length);
-        msgpack_pack_double(&from->packer, strtod(copy, NULL));
+        msgpack_pack_double(&from->packer, strtod(copy, nullptr));
         free(copy);
     }
 }
@@ -259,7 +259,7 @@ static void add_container(struct from_json *from, char bracket)
         return;
     }
     json_scan_enter(&from->scan, bracket);
-    buffer_add(from->out, (const char[5]){0}, 5);
+    buffer_add(from->out, (const char[5]){}, 5);
     while (bracket == '{' ? json_scan_member(&from->scan, &name) : json_scan_item(&from->scan)) {
         if (bracket == '{') {
             add_string(from, name);

@@ -42,7 +42,7 @@ struct pack_value {
 /* After an error every further value is nil, so the caller needs to check `code` only at the end. */
 struct pack_reader {
     const char *at, *end; /* the input that is not read yet */
-    struct error *error;  /* receives the first error; may be NULL */
+    struct error *error;  /* receives the first error; may be nullptr */
     int code;             /* ERROR_NOT_MESSAGEPACK: the input is truncated, invalid or nested too deeply */
 };
 

@@ -29,7 +29,7 @@ static const struct reason rejections[] = {
     {CHAT_FOREIGN_TOKEN, N_("the token belongs to another user")},
     {CHAT_LOGIN_TOO_LONG, N_("the request is too large")},
     {CHAT_NO_CHANNEL, N_("this channel does not exist")},
-    {NULL},
+    {nullptr},
 };
 
 /* Reasons that concern the service. They say nothing about earlier attempts with the same request id. */
@@ -43,28 +43,28 @@ static const struct reason outages[] = {
     {CHAT_NO_MAJORITY, N_("writes must wait until a majority of the servers is available")},
     {CHAT_DISK_FULL, N_("the server's disk is full: writes resume when it has space")},
     {CHAT_DISK_LOST, N_("the server's disk has failed, so it accepts no more writes")},
-    {NULL},
+    {nullptr},
 };
 
-/* Returns NULL if the table lacks the reason. */
+/* Returns nullptr if the table lacks the reason. */
 static const struct reason *find_reason(const struct reason *table, struct text sent)
 {
-    for (const struct reason *reason = table; reason->sent != NULL; reason++) {
+    for (const struct reason *reason = table; reason->sent != nullptr; reason++) {
         if (sentence_matches(reason->sent, sent)) {
             return reason;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool refusal_translate(struct text reason, struct buffer *out)
 {
     const struct reason *known = find_reason(rejections, reason);
 
-    if (known == NULL) {
+    if (known == nullptr) {
         known = find_reason(outages, reason);
     }
-    if (known == NULL) {
+    if (known == nullptr) {
         buffer_add_text(out, reason);
         return false;
     }
@@ -79,7 +79,7 @@ struct text refusal_reason(const struct chat_message *answer)
 
 bool refusal_is_outage(const struct chat_message *answer)
 {
-    return find_reason(outages, refusal_reason(answer)) != NULL;
+    return find_reason(outages, refusal_reason(answer)) != nullptr;
 }
 
 bool refusal_is_temporary(const struct chat_message *answer)

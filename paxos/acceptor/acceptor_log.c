@@ -13,7 +13,7 @@
 /* The file grows in steps of this size. New rows reuse the space of forgotten ones. */
 #define CHUNK (16 * 1024 * 1024)
 
-/* `acceptor` and `membership` have one row each. A value is JSON, as on the wire; NULL is a no-op. */
+/* `acceptor` and `membership` have one row each. A value is JSON, as on the wire; nullptr is a no-op. */
 static const char schema[] =
     "BEGIN IMMEDIATE;"
     "CREATE TABLE IF NOT EXISTS acceptor (id INTEGER PRIMARY KEY, round INTEGER NOT NULL,"
@@ -48,9 +48,8 @@ static const struct {
 
 /* ---- opening ---- */
 
-static int take_owner(void *log, sqlite3_stmt *row, struct error *error)
+static int take_owner(void *log, sqlite3_stmt *row, struct error *)
 {
-    (void)error;
     ((struct acceptor_log *)log)->owner = (uint32_t)sqlite3_column_int64(row, 0);
     return 0;
 }
@@ -106,7 +105,7 @@ void acceptor_log_close(struct acceptor_log *log)
 static uint64_t size_of(const char *path)
 {
     struct stat status;
-    return path != NULL && stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
+    return path != nullptr && stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
 }
 
 uint64_t acceptor_log_size(const struct acceptor_log *log)
@@ -141,7 +140,7 @@ static int write_record(struct acceptor_log *log, const struct paxos_record *rec
     case RECORD_PROMISE:
         return run(log, PUT_PROMISE, 0, log->promised, error);
     case RECORD_ACCEPTED:
-        if (record->value != NULL) {
+        if (record->value != nullptr) {
             message_json_write_value(json, record->value);
             sqlite3_bind_blob(log->statements[PUT_ACCEPTED], 4, json->bytes, (int)json->length,
                               SQLITE_STATIC);
@@ -169,7 +168,7 @@ void acceptor_log_append(struct acceptor_log *log, const struct paxos_record *re
     struct error *error = journal_begin(&log->journal);
 
     log->records++;
-    if (error != NULL) {
+    if (error != nullptr) {
         (void)write_record(log, record, error);
     }
 }
@@ -212,7 +211,7 @@ static struct membership read_members(uint32_t generation, struct text text)
         identities[count++] = (uint32_t)identity;
     }
     if (!json_scan_end(&scan) || count == 0) {
-        return (struct membership){0};
+        return (struct membership){};
     }
     return membership_of(generation, identities, count);
 }
@@ -239,11 +238,10 @@ static struct ballot read_ballot(sqlite3_stmt *row)
     return (struct ballot){(uint64_t)sqlite3_column_int64(row, 1), (uint32_t)sqlite3_column_int64(row, 2)};
 }
 
-static int take_promise(void *owner, sqlite3_stmt *row, struct error *error)
+static int take_promise(void *owner, sqlite3_stmt *row, struct error *)
 {
     struct acceptor *acceptor = owner;
 
-    (void)error;
     proposal_map_forget(&acceptor->accepted, (uint64_t)sqlite3_column_int64(row, 0));
     acceptor->promised = read_ballot(row);
     return 0;
@@ -257,7 +255,7 @@ static int take_accepted(void *owner, sqlite3_stmt *row, struct error *error)
     struct ballot ballot = read_ballot(row);
     struct text text = {sqlite3_column_blob(row, 3), (size_t)sqlite3_column_bytes(row, 3)};
     bool is_noop = sqlite3_column_type(row, 3) == SQLITE_NULL;
-    struct value *value = NULL;
+    struct value *value = nullptr;
 
     if (!ballot_is_valid(ballot) ||
         (!is_noop && message_json_read_value(text, "value", &value, error) != 0)) {

@@ -31,7 +31,7 @@ struct members_change {
 
 /* ---- disks ---- */
 
-/* Returns the disk that was added for this folder under any of its names, or NULL. */
+/* Returns the disk that was added for this folder under any of its names, or nullptr. */
 static struct change_disk *find_disk(struct members_change *change, const struct stat *folder)
 {
     for (size_t i = 0; i < change->count; i++) {
@@ -40,7 +40,7 @@ static struct change_disk *find_disk(struct members_change *change, const struct
             return &change->disks[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Opens and reads the file in `folder`. `number` is the number of a new member, or 0 for an old one. */
@@ -62,7 +62,7 @@ static int add_disk(struct members_change *change, struct text folder, uint32_t 
         return error_set(error, ERROR_FILE, "%.200s cannot be read", file->folder);
     }
     struct change_disk *known = find_disk(change, &file->status);
-    if (known != NULL) {
+    if (known != nullptr) {
         if (number > 0 || known->was_member) {
             return error_set(error, ERROR_CONFIG, "%.200s is named twice", file->folder);
         }
@@ -91,7 +91,7 @@ static int add_disks(struct members_change *change, const char *list, bool stay,
     uint32_t number = 0;
     int code = 0;
 
-    while (code == 0 && list != NULL) {
+    while (code == 0 && list != nullptr) {
         size_t length = strcspn(list, ",");
         number++;
         if (number > PAXOS_MEMBERS_MAX || length == 0 || length >= FOLDER_MAX) {
@@ -99,7 +99,7 @@ static int add_disks(struct members_change *change, const char *list, bool stay,
                              stay ? "--to" : "--from", PAXOS_MEMBERS_MAX);
         }
         code = add_disk(change, (struct text){list, length}, stay ? number : 0, error);
-        list = list[length] == ',' ? list + length + 1 : NULL;
+        list = list[length] == ',' ? list + length + 1 : nullptr;
     }
     return code;
 }
@@ -131,7 +131,7 @@ static int write_cluster_id(const struct members_change *change, const struct me
 /* Writes `all`, the merged state of the old members, to the disks in the order of the rule. Frees `all`. */
 static int write_disks(struct members_change *change, struct acceptor *all, struct error *error)
 {
-    struct paxos_actions actions = {0};
+    struct paxos_actions actions = {};
     int code = write_cluster_id(change, &all->members, error);
 
     succession_record(all, &actions);
@@ -203,8 +203,8 @@ int members_main(int argc, char **argv)
 {
     static struct members_change state; /* lives until the program exits */
     struct members_change *change = &state;
-    const char *from = NULL;
-    const char *to = NULL;
+    const char *from = nullptr;
+    const char *to = nullptr;
     struct error error;
 
     for (int i = 2; i < argc; i++) {
@@ -221,9 +221,9 @@ int members_main(int argc, char **argv)
             return program_refuse_argument("paxos members", argv[i], "--from --to");
         }
     }
-    if (from == NULL || to == NULL) {
+    if (from == nullptr || to == nullptr) {
         print_usage(stderr);
-        return program_refuse_argument("paxos members", from == NULL ? "--from" : "--to", "--from --to");
+        return program_refuse_argument("paxos members", from == nullptr ? "--from" : "--to", "--from --to");
     }
     bool done = add_disks(change, to, true, &error) == 0 && add_disks(change, from, false, &error) == 0 &&
                 change_members(change, &error) == 0;

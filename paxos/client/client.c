@@ -10,18 +10,18 @@
 
 static void log_outcome(struct client_process *client, struct log *log, const struct cluster_answer *answer)
 {
-    struct buffer value = {0};
-    bool ok = answer->status == HTTP_OK && json_object_read(&client->object, answer->body, NULL) == 0;
+    struct buffer value = {};
+    bool ok = answer->status == HTTP_OK && json_object_read(&client->object, answer->body, nullptr) == 0;
     bool refused = answer->status >= HTTP_BAD_REQUEST && answer->status != HTTP_GATEWAY_TIMEOUT;
     const char *failure = refused ? "error" : "unknown";
 
     log_string(log, "status", ok ? "ok" : failure);
-    if (ok && json_object_get(&client->object, "value") != NULL) {
+    if (ok && json_object_get(&client->object, "value") != nullptr) {
         json_write_member(&value, json_object_get(&client->object, "value"));
         log_json(log, "value", buffer_text(&value));
     }
     log_int(log, "latency_us", (int64_t)answer->latency_us);
-    if (answer->error != NULL) {
+    if (answer->error != nullptr) {
         log_string(log, "reason", answer->error->text);
     }
     buffer_free(&value);
@@ -36,12 +36,12 @@ static void log_event(struct client_process *client, struct log *log, const stru
 
     text_copy(sender, sizeof sender, message->sender_id);
     log->options.node = sender;
-    if (log_begin(log, LOG_INFO, answer == NULL ? "invoke" : "complete")) {
+    if (log_begin(log, LOG_INFO, answer == nullptr ? "invoke" : "complete")) {
         log_text(log, "message_uuid", message->message_uuid);
         log_text(log, "sender_id", message->sender_id);
         log_string(log, "command_type", command_type_name(message->command_type));
         log_text(log, "key", message->key);
-        if (answer != NULL) {
+        if (answer != nullptr) {
             log_outcome(client, log, answer);
         } else if (command_traits(message->command_type).has_value) {
             log_json(log, "value", message->value);
@@ -51,13 +51,13 @@ static void log_event(struct client_process *client, struct log *log, const stru
     log->options.node = node;
 }
 
-/* Logs the start of a SET or GET (`answer` is NULL), or its end. Parses the request as a proposer does, so
+/* Logs the start of a SET or GET (`answer` is nullptr), or its end. Parses the request as a proposer does, so
  * that the command has the same message_uuid in all logs. */
 static void log_operation(struct client_process *client, struct text command,
                           const struct cluster_answer *answer)
 {
     if (!log_wants(&client->process.log, LOG_INFO) ||
-        command_json_read(&client->reader, command, NULL) != 0) {
+        command_json_read(&client->reader, command, nullptr) != 0) {
         return;
     }
     if (command_traits(client->reader.operation.type).has_key) {
@@ -85,7 +85,7 @@ static void on_answer(struct cluster_ask *ask, const struct cluster_answer *answ
 /* Copies a text to `*room`, and advances `*room` past it. A missing text stays missing. */
 static void copy_text(struct text *text, char **room)
 {
-    if (text->bytes != NULL) {
+    if (text->bytes != nullptr) {
         text->bytes = memcpy(*room, text->bytes, text->length);
         *room += text->length;
     }
@@ -121,7 +121,7 @@ void client_send(const struct client_call *given)
     buffer_clear(&client->request);
     client_operation_write(&client->request, call->identity, operation, clock_wall_us());
     if (!operation->stale) { /* the judge must not check a stale read */
-        log_operation(client, buffer_text(&client->request), NULL);
+        log_operation(client, buffer_text(&client->request), nullptr);
     }
     http_cluster_ask(&client->cluster, &call->ask, client_operation_path(operation),
                      buffer_text(&client->request), client->timeout_ms);
@@ -131,7 +131,7 @@ void client_send(const struct client_call *given)
 
 static void add_json(struct buffer *out, const char *name, struct text json)
 {
-    if (json.bytes != NULL) {
+    if (json.bytes != nullptr) {
         buffer_add_format(out, ",\"%s\":", name);
         client_write_brief(out, json);
     }

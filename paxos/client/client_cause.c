@@ -13,7 +13,7 @@ static const char *const states[] = {
     N_("this proposer no longer leads"),
     N_("this proposer is shutting down"),
     N_("no majority confirms that this proposer leads"),
-    NULL,
+    nullptr,
 };
 
 /* The obstacles that it names, and its other refusals. If one pattern is a prefix of another, the longer one
@@ -34,14 +34,14 @@ static const char *const causes[] = {
     N_("%s is %s, %zu bytes long: it must have 1 to %zu bytes"),
     N_("%s is %s: it must not contain control characters"),
     N_("the command is %zu bytes long; the limit is %d"),
-    NULL,
+    nullptr,
 };
 
 static bool add_state(struct text refusal, struct buffer *out)
 {
     struct text state = text_take(&refusal, ':');
 
-    for (const char *const *known = states; *known != NULL; known++) {
+    for (const char *const *known = states; *known != nullptr; known++) {
         if (text_is(state, *known)) {
             buffer_add_string(out, _(*known));
             return true;
@@ -56,7 +56,7 @@ bool client_cause_add(struct text refusal, struct buffer *out)
 {
     const char *bracket = text_find_last(refusal, '(');
 
-    if (bracket != NULL && refusal.bytes[refusal.length - 1] == ')') {
+    if (bracket != nullptr && refusal.bytes[refusal.length - 1] == ')') {
         refusal = (struct text){bracket + 1, (size_t)(refusal.bytes + refusal.length - bracket) - 2};
     }
     return add_state(refusal, out) || sentence_translate(causes, refusal, out);
@@ -65,21 +65,21 @@ bool client_cause_add(struct text refusal, struct buffer *out)
 /* The sentence with which the last attempt has failed; empty after a success. */
 static struct text find_refusal(struct client_process *client, const struct cluster_answer *answer)
 {
-    if (answer->error != NULL) {
+    if (answer->error != nullptr) {
         return text_of(answer->cause);
     }
-    if (answer->status < HTTP_BAD_REQUEST || json_object_read(&client->object, answer->body, NULL) != 0) {
+    if (answer->status < HTTP_BAD_REQUEST || json_object_read(&client->object, answer->body, nullptr) != 0) {
         return text_of("");
     }
     const struct json_member *error = json_object_get(&client->object, "error");
-    return error != NULL ? error->text : text_of("");
+    return error != nullptr ? error->text : text_of("");
 }
 
 /* Appends a member with the cause in one language, unless the cause is unknown. */
 static void add_translation(struct buffer *out, const char *before, struct text refusal, bool in_portuguese)
 {
     bool was_portuguese = words_use_portuguese(in_portuguese);
-    struct buffer cause = {0};
+    struct buffer cause = {};
 
     if (client_cause_add(refusal, &cause)) {
         json_add_string(out, before, buffer_text(&cause));

@@ -25,11 +25,11 @@ static int read_share(const struct json_object *body, double *share, struct erro
     const struct json_member *member = json_object_get(body, "readShare");
     char digits[32];
 
-    if (member == NULL) {
+    if (member == nullptr) {
         return 0;
     }
     text_copy(digits, sizeof digits, member->text);
-    *share = strtod(digits, NULL);
+    *share = strtod(digits, nullptr);
     if (member->kind != JSON_NUMBER || member->text.length >= sizeof digits || *share < 0 || *share > 1) {
         return error_set(error, ERROR_FIELD_VALUE, "readShare is %.*s: it must be a number from 0 to 1",
                          text_precision(member->text, 40), member->text.bytes);
@@ -142,7 +142,7 @@ static void load_start(struct client_process *client, const struct load_settings
     client->load.settings = *settings;
     client->load.running = true;
     client->load.sent = client->load.done = client->load.failed = client->load.left_out = 0;
-    client->load.latencies = (struct latency_histogram){0};
+    client->load.latencies = (struct latency_histogram){};
     client->load.started_ns = uv_hrtime();
     client->load.random.state = client->load.started_ns;
     buffer_clear(&client->load.value);

@@ -18,7 +18,7 @@ static void store_status(struct client_process *client, struct polled_member *me
                          const struct peer_reply *reply)
 {
     if (reply->status != HTTP_OK || reply->body.length > STATUS_MAX ||
-        json_object_read(&client->object, reply->body, NULL) != 0) {
+        json_object_read(&client->object, reply->body, nullptr) != 0) {
         return;
     }
     buffer_clear(&member->status);
@@ -41,11 +41,11 @@ static void store_line(struct client_process *client, struct polled_member *memb
 {
     int64_t time_us;
 
-    if (json_object_read(&client->object, line, NULL) != 0) {
+    if (json_object_read(&client->object, line, nullptr) != 0) {
         return;
     }
     const struct json_member *ts = json_object_get(&client->object, "ts");
-    if (ts == NULL || ts->kind != JSON_STRING || !clock_parse(ts->text, &time_us) ||
+    if (ts == nullptr || ts->kind != JSON_STRING || !clock_parse(ts->text, &time_us) ||
         text_compare(ts->text, after) <= 0) {
         return;
     }
@@ -83,7 +83,7 @@ static void on_forwarded(struct http_exchange **exchange, const struct peer_repl
         snprintf(sentence, sizeof sentence, "%s does not answer", reply->peer->name);
         http_fail(*exchange, HTTP_UNAVAILABLE, sentence);
     }
-    *exchange = NULL;
+    *exchange = nullptr;
 }
 
 static void on_reply(const struct peer_reply *reply)
@@ -111,7 +111,7 @@ static void poll_member(struct client_process *client, const struct peer *peer)
 
     if (!member->awaits_status) {
         member->awaits_status =
-            peers_call(&client->process.peers, peer->role, bit, "/status", NULL, TAG_STATUS, WAIT_MS);
+            peers_call(&client->process.peers, peer->role, bit, "/status", nullptr, TAG_STATUS, WAIT_MS);
         if (!member->awaits_status) {
             member->state = MEMBER_DOWN; /* its circuit is open */
         }
@@ -121,7 +121,7 @@ static void poll_member(struct client_process *client, const struct peer *peer)
         buffer_add_format(&member->log_path, "/logs/important%s%s",
                           member->log_after[0] != '\0' ? "?after=" : "", member->log_after);
         member->awaits_log = peers_call(&client->process.peers, peer->role, bit,
-                                        buffer_string(&member->log_path), NULL, TAG_LOG, WAIT_MS);
+                                        buffer_string(&member->log_path), nullptr, TAG_LOG, WAIT_MS);
     }
 }
 
@@ -129,7 +129,7 @@ void client_members_tick(struct client_process *client, uint64_t now_ms)
 {
     if (now_ms < client->members.watch_until_ms && now_ms >= client->members.poll_at_ms) {
         client->members.poll_at_ms = now_ms + POLL_MS;
-        for (const struct peer *peer = client->process.peers.list; peer != NULL; peer = peer->next) {
+        for (const struct peer *peer = client->process.peers.list; peer != nullptr; peer = peer->next) {
             poll_member(client, peer);
         }
     }
@@ -150,19 +150,19 @@ int client_members_forward(struct process_request *request)
     const struct peer *peer = client->process.peers.list;
     unsigned tag = 0;
 
-    while (peer != NULL && !text_is(request->id, peer->name)) {
+    while (peer != nullptr && !text_is(request->id, peer->name)) {
         peer = peer->next;
     }
-    if (peer == NULL) {
+    if (peer == nullptr) {
         return process_fail(request, HTTP_NOT_FOUND, "there is no member of that name");
     }
-    while (tag < FORWARDED_MAX && client->members.forwarded[tag] != NULL) {
+    while (tag < FORWARDED_MAX && client->members.forwarded[tag] != nullptr) {
         tag++;
     }
     if (tag == FORWARDED_MAX) {
         return process_fail(request, HTTP_UNAVAILABLE, "too many requests to members are under way");
     }
-    if (!peers_call(&client->process.peers, peer->role, members_bit(peer->number), path, NULL, tag,
+    if (!peers_call(&client->process.peers, peer->role, members_bit(peer->number), path, nullptr, tag,
                     WAIT_MS)) {
         return process_fail(request, HTTP_UNAVAILABLE, "that member has not answered for a while");
     }
@@ -176,7 +176,7 @@ static void write_member(struct client_process *client, const struct peer *peer,
 {
     static const char *const states[] = {"unknown", "up", "down"};
     const struct polled_member *member = &client->members.of[peer->role][peer->number];
-    cJSON *item = document_add(list, NULL, cJSON_CreateObject());
+    cJSON *item = document_add(list, nullptr, cJSON_CreateObject());
 
     cJSON_AddStringToObject(item, "name", peer->name);
     cJSON_AddStringToObject(item, "role", peer_role_names[peer->role]);
@@ -195,7 +195,7 @@ static void write_member(struct client_process *client, const struct peer *peer,
 
 void client_members_write(struct client_process *client, cJSON *list)
 {
-    for (const struct peer *peer = client->process.peers.list; peer != NULL; peer = peer->next) {
+    for (const struct peer *peer = client->process.peers.list; peer != nullptr; peer = peer->next) {
         write_member(client, peer, list);
     }
 }

@@ -31,7 +31,7 @@ static void notify(struct learner_process *learner, const struct paxos_operation
                                          learner->process.id, instance);
     json_add_string(body, ",\"clientId\":", operation->client);
     json_add_value(body, ",\"timestamp\":",
-                   operation->timestamp.bytes != NULL ? operation->timestamp : text_of("0"));
+                   operation->timestamp.bytes != nullptr ? operation->timestamp : text_of("0"));
     buffer_add_format(body, ",\"operation\":\"%s\"", command_type_name(operation->type));
     if (command_traits(operation->type).has_key) {
         json_add_string(body, ",\"resource\":", operation->resource);
@@ -57,7 +57,7 @@ static void log_repeat(struct learner_process *learner, const struct client_comm
 
 static void log_delivery(struct learner_process *learner)
 {
-    struct text snapshot = {0};
+    struct text snapshot = {};
 
     if (!log_wants(&learner->process.log, LOG_INFO)) {
         return;
@@ -77,7 +77,7 @@ static void log_hold(struct learner_process *learner, const struct proposal *dec
     struct log *log = &learner->process.log;
     struct error unreadable; /* learner_apply reports it */
 
-    for (size_t i = 0; decided->value != NULL && i < decided->value->count; i++) {
+    for (size_t i = 0; decided->value != nullptr && i < decided->value->count; i++) {
         struct text text = {decided->value->commands[i].bytes, decided->value->commands[i].length};
         if (command_json_read(&learner->reader, text, &unreadable) == 0 &&
             log_begin(log, LOG_DEBUG, "hold")) {

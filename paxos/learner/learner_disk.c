@@ -15,7 +15,7 @@
 
 /* The `entries` of a row are an array of struct session, in little-endian byte order. The row of `digests` at
  * the same place has a uint32_t for each. A file from before version 2.0.0 gets that table empty. */
-_Static_assert(sizeof(struct session) == 16, "the format of the file");
+static_assert(sizeof(struct session) == 16, "the format of the file");
 
 static const char schema[] =
     "BEGIN IMMEDIATE;"
@@ -142,9 +142,9 @@ static void on_written(uv_work_t *work, int status)
         free(disk->next.rows);
         free(disk->next.sessions);
         free(disk->next.digests);
-        disk->next = (struct checkpoint){0};
+        disk->next = (struct checkpoint){};
     }
-    if (disk->on_saved != NULL) {
+    if (disk->on_saved != nullptr) {
         disk->on_saved(disk);
     }
 }
@@ -156,7 +156,7 @@ static void gather_resources(struct checkpoint *next, const struct resources *re
 
     next->row_count = 0;
     buffer_clear(&next->bytes);
-    for (; resource != NULL; resource = resource->next) {
+    for (; resource != nullptr; resource = resource->next) {
         *memory_add(next->rows, next->row_count, next->row_capacity) =
             (struct checkpoint_row){resource->name.length, resource->data.length, resource->version,
                                     resource->timestamp};

@@ -39,7 +39,7 @@ struct learner_disk {
     uint64_t instance, writes, noted; /* the counters of the checkpoint on disk */
 
     uv_loop_t *loop;
-    void (*on_saved)(struct learner_disk *);                        /* `instance` is updated; may be NULL */
+    void (*on_saved)(struct learner_disk *); /* `instance` is updated; may be nullptr */
     void (*on_failed)(struct learner_disk *, const struct error *); /* the file is unchanged */
 };
 

@@ -11,7 +11,7 @@
 
 /* A snapshot that is being fetched or saved. */
 struct learner_fetch {
-    const struct peer *from; /* a learner or a store; NULL if no snapshot is being fetched */
+    const struct peer *from; /* a learner or a store; nullptr if no snapshot is being fetched */
     bool saving;             /* the snapshot is whole, and on its way to the disk */
     struct snapshot snapshot;
     struct json_object page; /* the answer being read */
@@ -85,7 +85,7 @@ void learner_fetch_drop(struct learner_process *learner);
 /* Continues from the checkpoint that the disk has loaded into fetch.snapshot. */
 void learner_recover(struct learner_process *learner);
 
-/* True if the learner misses forgotten instances and has found no snapshot. `why` may be NULL. */
+/* True if the learner misses forgotten instances and has found no snapshot. `why` may be nullptr. */
 bool learner_cannot_catch_up(struct learner_process *learner, struct error *why);
 
 /* ---- learner_apply.c ---- */

@@ -104,24 +104,24 @@ static void ask_store(struct learner_process *learner, struct learner_read *read
     }
 }
 
-/* Returns the array "values" of a store's reply, or NULL if the call has failed. */
+/* Returns the array "values" of a store's reply, or nullptr if the call has failed. */
 static const struct json_member *values_of(struct learner_process *learner, const struct peer_reply *reply)
 {
     struct error error;
 
     if (reply->status != HTTP_OK || field_read_batch(&learner->reads.object, reply->body, &error) != 0) {
-        return NULL;
+        return nullptr;
     }
     const struct json_member *values = json_object_get(&learner->reads.object, "values");
-    return values != NULL && values->kind == JSON_ARRAY ? values : NULL;
+    return values != nullptr && values->kind == JSON_ARRAY ? values : nullptr;
 }
 
 void learner_reads_answered(struct learner_process *learner, const struct peer_reply *reply)
 {
-    struct learner_read *read = NULL;
+    struct learner_read *read = nullptr;
 
     DL_SEARCH_SCALAR(learner->reads.list, read, ticket, reply->tag);
-    if (read == NULL) {
+    if (read == nullptr) {
         return; /* the read has timed out */
     }
     if (reply->status == HTTP_CONTENT_TOO_LARGE) { /* every store would refuse it */
@@ -131,7 +131,7 @@ void learner_reads_answered(struct learner_process *learner, const struct peer_r
     }
     read->ticket = 0;
     const struct json_member *values = values_of(learner, reply);
-    if (values == NULL) {
+    if (values == nullptr) {
         read->tried++;
         learner_reads_advance(learner);
         return;
@@ -175,8 +175,8 @@ static void advance(struct learner_process *learner, struct learner_read *read, 
 void learner_reads_advance(struct learner_process *learner)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    struct learner_read *read = NULL;
-    struct learner_read *next = NULL;
+    struct learner_read *read = nullptr;
+    struct learner_read *next = nullptr;
 
     DL_FOREACH_SAFE(learner->reads.list, read, next)
     {
@@ -186,7 +186,7 @@ void learner_reads_advance(struct learner_process *learner)
 
 void learner_reads_end(struct learner_process *learner)
 {
-    while (learner->reads.list != NULL) {
+    while (learner->reads.list != nullptr) {
         fail(learner, learner->reads.list, HTTP_UNAVAILABLE, "this learner is shutting down: ask another");
     }
 }
@@ -232,10 +232,10 @@ int learner_get_resource(struct process_request *request)
         return process_fail(request, HTTP_BAD_REQUEST,
                             "a learner's value may be old: ask with ?stale=true, or ask a proposer");
     }
-    if (resource == NULL && learner_cannot_catch_up(learner, &why)) {
+    if (resource == nullptr && learner_cannot_catch_up(learner, &why)) {
         return process_fail(request, HTTP_UNAVAILABLE, why.text);
     }
-    if (resource == NULL) {
+    if (resource == nullptr) {
         return process_fail(request, HTTP_NOT_FOUND, "no resource of that name was ever written");
     }
     struct buffer *out = begin_answer(learner);

@@ -24,7 +24,7 @@ static void ask_for_page(struct learner_process *learner)
 
 void learner_fetch_begin(struct learner_process *learner, const struct peer *from)
 {
-    if (learner->fetch.from == NULL) {
+    if (learner->fetch.from == nullptr) {
         log_say(&learner->process.log, LOG_INFO, "recover",
                 "the acceptors cannot supply the missing instances: fetching the state of %s", from->name);
         learner->fetch.from = from;
@@ -34,7 +34,7 @@ void learner_fetch_begin(struct learner_process *learner, const struct peer *fro
 
 bool learner_cannot_catch_up(struct learner_process *learner, struct error *why)
 {
-    if (learner->fetch.from != NULL || !learner_is_stranded(&learner->rule)) {
+    if (learner->fetch.from != nullptr || !learner_is_stranded(&learner->rule)) {
         return false;
     }
     error_set(why, ERROR_FILE,
@@ -68,7 +68,7 @@ void learner_fetch_page(struct learner_process *learner, const struct peer_reply
     struct snapshot *snapshot = &learner->fetch.snapshot;
     struct error error;
 
-    if (learner->fetch.from == NULL || snapshot->whole) {
+    if (learner->fetch.from == nullptr || snapshot->whole) {
         return;
     }
     if (reply->status != HTTP_OK) {
@@ -103,7 +103,7 @@ static void install(struct learner_process *learner, struct snapshot *snapshot)
     learner_install(&learner->rule, snapshot->instance, &snapshot->sessions);
     learner_state_free(&learner->state);
     learner->state = snapshot->state;
-    snapshot->state = (struct learner_state){0};
+    snapshot->state = (struct learner_state){};
     proposal_map_forget(&learner->recent, snapshot->instance);
 }
 

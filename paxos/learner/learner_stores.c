@@ -19,7 +19,7 @@ static bool make_body(struct learner_process *learner, struct buffer *body, bool
                       learner->coordinator.finished + 1, learner->state.writes);
     bool fits = writes_put(body, first, with_data);
     buffer_add_char(body, '}');
-    return first != NULL && fits;
+    return first != nullptr && fits;
 }
 
 static void begin_batch(struct learner_process *learner)
@@ -154,7 +154,7 @@ static bool read_answer(struct learner_process *learner, const struct peer_reply
         return false;
     }
     const struct json_member *member = json_object_get(&learner->stores.answer, "answer");
-    for (unsigned i = 0; member != NULL && i <= STORE_UNKNOWN; i++) {
+    for (unsigned i = 0; member != nullptr && i <= STORE_UNKNOWN; i++) {
         if (text_is(member->text, store_answer_names[i])) {
             *answer = (enum store_answer)i;
             return true;

@@ -23,7 +23,7 @@ struct paxos_process;
 /* Describes a member's stored data, which cluster_id_check compares with the acceptors' answers. */
 struct cluster_claim {
     bool has_data;
-    const struct membership *members; /* an acceptor's list, not copied; NULL for other roles */
+    const struct membership *members; /* an acceptor's list, not copied; nullptr for other roles */
     uint64_t applied;                 /* the last instance in a learner's checkpoint or a store's backup */
 };
 

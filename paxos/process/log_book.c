@@ -50,13 +50,13 @@ void log_book_write(const struct log_book *book, struct text after, struct buffe
 /* Skips lines that are not JSON: a crash or an editor may have damaged the file. */
 static void load_tail(struct log_book *book)
 {
-    struct json_object object = {0};
-    struct buffer tail = {0};
+    struct json_object object = {};
+    struct buffer tail = {};
 
     file_read_tail(book->path, TAIL_BYTES, &tail);
     for (struct text rest = buffer_text(&tail); rest.length > 0;) {
         struct text line = text_take(&rest, '\n');
-        if (json_object_read(&object, line, NULL) == 0) {
+        if (json_object_read(&object, line, nullptr) == 0) {
             add_to_ring(book, line);
         }
     }
@@ -68,7 +68,7 @@ int log_book_open(struct log_book *book, const char *path, struct error *error)
 {
     snprintf(book->path, sizeof book->path, "%s", path);
     load_tail(book);
-    if (log_sink_open(&book->sink, book->path, LOG_BOOK_BYTES, NULL) != 0) {
+    if (log_sink_open(&book->sink, book->path, LOG_BOOK_BYTES, nullptr) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "cannot open %s (check DATA_DIR)", book->path);
     }
     book->open = true;
@@ -96,5 +96,5 @@ void log_book_close(struct log_book *book)
     for (size_t i = 0; i < LOG_BOOK_LINES; i++) {
         buffer_free(&book->lines[i]);
     }
-    *book = (struct log_book){0};
+    *book = (struct log_book){};
 }

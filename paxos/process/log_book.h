@@ -6,7 +6,6 @@
 #include "common/base/text.h"
 #include "common/log/log_sink.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define LOG_BOOK_BYTES    (8 * 1024 * 1024) /* size at which the file is rotated */

@@ -17,7 +17,7 @@ struct text process_query(struct process_request *request, const char *name)
 
     buffer_clear(value);
     if (request->query.length == 0 || !http_query_get(request->query, name, value)) {
-        return (struct text){0};
+        return (struct text){};
     }
     return value->length > 0 ? buffer_text(value) : text_of("");
 }
@@ -40,7 +40,7 @@ uint64_t process_query_number(struct process_request *request, const char *name,
 {
     struct text value = process_query(request, name);
 
-    if (value.bytes == NULL) {
+    if (value.bytes == nullptr) {
         return fallback;
     }
     return read_number(value, name, low, high, fallback, &request->error);
@@ -171,7 +171,7 @@ static int get_stats(struct process_request *request)
 
     document_add_unsigned(page, "requests", process->requests);
     document_add_unsigned(page, "connections", process->server.tcp.peer_count);
-    if (process->role->write_stats != NULL) {
+    if (process->role->write_stats != nullptr) {
         process->role->write_stats(process->owner, page);
     }
     return process_answer_page(request, page);
@@ -197,15 +197,15 @@ static const struct process_route common_routes[] = {
     {"GET", "/logs", get_logs, LOGS_ALL,
      .without_debug = "only a process started with DEBUG=true keeps all its logs"},
     {"GET", "/logs/important", get_logs, LOGS_IMPORTANT},
-    {NULL},
+    {nullptr},
 };
 
 /* ---- refusing a request ---- */
 
 static void add_paths(cJSON *paths, const struct process_route *route)
 {
-    for (; route->path != NULL; route++) {
-        document_add_text(paths, NULL, text_of(STRING_OF("%s %s", route->method, route->path)));
+    for (; route->path != nullptr; route++) {
+        document_add_text(paths, nullptr, text_of(STRING_OF("%s %s", route->method, route->path)));
     }
 }
 
@@ -215,9 +215,9 @@ static void add_example(const struct paxos_process *process, cJSON *page)
     const char *path = process->role->example_path;
     cJSON *example = cJSON_AddObjectToObject(page, "example");
 
-    cJSON_AddStringToObject(example, "method", path != NULL ? "POST" : "GET");
-    cJSON_AddStringToObject(example, "path", path != NULL ? path : "/status");
-    if (path != NULL) {
+    cJSON_AddStringToObject(example, "method", path != nullptr ? "POST" : "GET");
+    cJSON_AddStringToObject(example, "path", path != nullptr ? path : "/status");
+    if (path != nullptr) {
         cJSON *body = cJSON_AddObjectToObject(example, "body");
         cJSON_AddStringToObject(body, "clientId", "me");
         document_add_int(body, "timestamp", clock_wall_us() / 1000);
@@ -244,7 +244,7 @@ static void fail_with_example(struct process_request *request, enum http_status 
     process_reply(request->exchange, status, &process->body);
 }
 
-/* Returns the likely reason why a body is not JSON, or NULL. */
+/* Returns the likely reason why a body is not JSON, or nullptr. */
 static const char *guess_mistake(struct text body)
 {
     body = text_trim(body);
@@ -256,7 +256,7 @@ static const char *guess_mistake(struct text body)
                "send that with curl.exe -d '@FILE'";
     }
     bool is_form = body.bytes[0] != '{' && text_contains(body, text_of("="));
-    return is_form ? "the body is a form, and must be JSON" : NULL;
+    return is_form ? "the body is a form, and must be JSON" : nullptr;
 }
 
 /* Answers a request whose handler has returned an error. */
@@ -264,12 +264,12 @@ static void refuse_request(struct process_request *request)
 {
     const struct error *error = &request->error;
     const char *path = request->process->role->example_path;
-    const char *mistake = error->code == ERROR_NOT_JSON ? guess_mistake(request->body) : NULL;
-    const char *sentence = mistake != NULL ? STRING_OF("%s (%s)", mistake, error->text) : error->text;
+    const char *mistake = error->code == ERROR_NOT_JSON ? guess_mistake(request->body) : nullptr;
+    const char *sentence = mistake != nullptr ? STRING_OF("%s (%s)", mistake, error->text) : error->text;
 
     if (error->code == ERROR_TOO_LONG) {
         http_fail(request->exchange, HTTP_CONTENT_TOO_LARGE, sentence);
-    } else if (path != NULL && strcmp(request->route->path, path) == 0) {
+    } else if (path != nullptr && strcmp(request->route->path, path) == 0) {
         fail_with_example(request, HTTP_BAD_REQUEST, sentence);
     } else {
         http_fail(request->exchange, HTTP_BAD_REQUEST, sentence);
@@ -283,8 +283,8 @@ static bool path_matches(const char *pattern, struct text path, struct text *id)
 {
     const char *brace = strchr(pattern, '{');
 
-    *id = (struct text){0};
-    if (brace == NULL) {
+    *id = (struct text){};
+    if (brace == nullptr) {
         return text_is(path, pattern);
     }
     struct text before = {pattern, (size_t)(brace - pattern)};
@@ -294,7 +294,7 @@ static bool path_matches(const char *pattern, struct text path, struct text *id)
         return false;
     }
     *id = (struct text){path.bytes + before.length, path.length - before.length - after.length};
-    return memchr(id->bytes, '/', id->length) == NULL;
+    return memchr(id->bytes, '/', id->length) == nullptr;
 }
 
 /* HEAD matches GET; the server drops the body. */
@@ -311,10 +311,10 @@ static int handle_request(struct process_request *request, struct text id)
     const struct process_route *route = request->route;
 
     buffer_clear(&process->path_id);
-    if (id.bytes != NULL && !http_decode(id, false, &process->path_id)) {
+    if (id.bytes != nullptr && !http_decode(id, false, &process->path_id)) {
         return process_fail(request, HTTP_BAD_REQUEST, "the path has invalid percent-encoding");
     }
-    if (route->without_debug != NULL && !process->debug) {
+    if (route->without_debug != nullptr && !process->debug) {
         return process_fail(request, HTTP_FORBIDDEN, route->without_debug);
     }
     request->id = buffer_text(&process->path_id);
@@ -326,12 +326,12 @@ static int handle_request(struct process_request *request, struct text id)
     return route->handle(request);
 }
 
-/* Returns the route for a request, or NULL. Adds the other methods of its path to `allowed`. */
+/* Returns the route for a request, or nullptr. Adds the other methods of its path to `allowed`. */
 static const struct process_route *find_route(const struct process_route *route,
                                               const struct http_request *asked, struct text *id,
                                               struct buffer *allowed)
 {
-    for (; route->path != NULL; route++) {
+    for (; route->path != nullptr; route++) {
         if (!path_matches(route->path, asked->path, id)) {
             continue;
         }
@@ -340,13 +340,13 @@ static const struct process_route *find_route(const struct process_route *route,
         }
         buffer_add_format(allowed, "%s%s", allowed->length > 0 ? ", " : "", route->method);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Members exchange their data by POST. */
 static bool is_barred_by_quarantine(const struct paxos_process *process, const struct process_route *route)
 {
-    return process->peers.is_quarantined && route != NULL && strcmp(route->method, "POST") == 0 &&
+    return process->peers.is_quarantined && route != nullptr && strcmp(route->method, "POST") == 0 &&
            !route->checks_quarantine;
 }
 
@@ -420,7 +420,7 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
     process->requests++;
     check_own_id(process, asked);
     request.route = find_route(process->role->routes, asked, &id, allowed);
-    if (request.route == NULL) {
+    if (request.route == nullptr) {
         request.route = find_route(common_routes, asked, &id, allowed);
     }
     if (asked->is_other_site) {
@@ -434,13 +434,13 @@ void process_serve(struct paxos_process *process, struct http_exchange *exchange
         http_fail(exchange, HTTP_UNAVAILABLE, "the sender or this member does not know its cluster id yet");
     } else if (is_barred_by_quarantine(process, request.route)) {
         http_fail(exchange, HTTP_UNAVAILABLE, CLUSTER_ID_UNCONFIRMED);
-    } else if (request.route == NULL && allowed->length > 0) {
+    } else if (request.route == nullptr && allowed->length > 0) {
         http_add_header(exchange, "Allow", buffer_text(allowed));
         fail_with_example(&request, HTTP_METHOD_NOT_ALLOWED, "this path does not support that method");
-    } else if (request.route == NULL && text_is(asked->path, "/propose")) {
+    } else if (request.route == nullptr && text_is(asked->path, "/propose")) {
         fail_with_example(&request, HTTP_NOT_FOUND,
                           STRING_OF("this is %s: a client needs the port of a proposer", process->name));
-    } else if (request.route == NULL) {
+    } else if (request.route == nullptr) {
         fail_with_example(&request, HTTP_NOT_FOUND, "there is no such path here");
     } else if (handle_request(&request, id) != 0) {
         refuse_request(&request);

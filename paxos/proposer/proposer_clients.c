@@ -6,7 +6,7 @@ static int read_query(struct process_request *request, const char *name, const c
 {
     struct text value = process_query(request, name);
 
-    *is_set = value.bytes != NULL;
+    *is_set = value.bytes != nullptr;
     if (*is_set && !text_is(value, allowed)) {
         return error_set(&request->error, ERROR_FIELD_VALUE, "%s is \"%.*s\": it must be %s, or be omitted",
                          name, text_precision(value, 40), value.bytes, allowed);

@@ -39,7 +39,7 @@ static int read_settings(const struct json_object *object, struct debug_settings
                              (int)text_cut(name, 40).length, name.bytes);
         }
     }
-    if (level != NULL) {
+    if (level != nullptr) {
         settings->level = find_level(level->text);
     }
     if (settings->level < 0) {
@@ -55,7 +55,7 @@ static int read_settings(const struct json_object *object, struct debug_settings
                          ": the timeout must be at least two heartbeats",
                          settings->timeout_ms, settings->heartbeat_ms);
     }
-    if (faults == NULL) {
+    if (faults == nullptr) {
         return 0;
     }
     if (faults->kind != JSON_OBJECT) {

@@ -17,7 +17,7 @@
 static bool read_command(struct proposer_process *proposer, const struct client_command *command,
                          struct message *message)
 {
-    if (command_json_read(&proposer->reader, (struct text){command->bytes, command->length}, NULL) != 0) {
+    if (command_json_read(&proposer->reader, (struct text){command->bytes, command->length}, nullptr) != 0) {
         return false;
     }
     *message = command_json_message(&proposer->reader);
@@ -76,7 +76,7 @@ void proposer_log_answer(struct proposer_process *proposer, const struct paxos_m
     }
 }
 
-/* `command` is NULL for a no-op. */
+/* `command` is nullptr for a no-op. */
 static void log_adopt(struct proposer_process *proposer, uint64_t instance,
                       const struct client_command *command)
 {
@@ -87,7 +87,7 @@ static void log_adopt(struct proposer_process *proposer, uint64_t instance,
         return;
     }
     log_int(log, "instance", (int64_t)instance);
-    if (command == NULL) {
+    if (command == nullptr) {
         log_string(log, "reason", "gap");
     } else if (read_command(proposer, command, &message)) {
         event_add_command(log, &message);
@@ -103,9 +103,9 @@ static void log_adopted(struct proposer_process *proposer)
 
     for (uint64_t instance = rule->first; instance < rule->next; instance++) {
         const struct value *value = proposal_map_find(&rule->slots, instance)->value;
-        for (size_t i = 0; i < (value != NULL ? value->count : 1); i++) {
+        for (size_t i = 0; i < (value != nullptr ? value->count : 1); i++) {
             if (++count <= ADOPTED_LINES_MAX) {
-                log_adopt(proposer, instance, value != NULL ? &value->commands[i] : NULL);
+                log_adopt(proposer, instance, value != nullptr ? &value->commands[i] : nullptr);
             }
         }
     }
@@ -120,7 +120,7 @@ static void log_adopted(struct proposer_process *proposer)
 static void end_absence(struct proposer_status *status)
 {
     status->has_seen_leader = true;
-    status->silent_acceptors = (struct log_condition){0};
+    status->silent_acceptors = (struct log_condition){};
 }
 
 static void log_leadership(struct proposer_process *proposer, enum log_level level, const char *event,
@@ -174,7 +174,7 @@ static void log_contact(struct proposer_process *proposer)
             "%s sends heartbeats, but cannot be reached at %s, so another proposer takes over: open that "
             "port in its firewall",
             leader->name, leader->client.target.authority);
-    } else if (contact_is_unreachable(&proposer->contact, &proposer->rule) && status->twin != NULL) {
+    } else if (contact_is_unreachable(&proposer->contact, &proposer->rule) && status->twin != nullptr) {
         log_condition_say(
             &process->log, &status->one_way_link, LOG_WARNING, "fault",
             "the leader at %s also has NODE_ID=%u: give each proposer its position in PROPOSERS",
@@ -205,7 +205,7 @@ void proposer_log_status(struct proposer_process *proposer)
     } else if (rule->checks_list && status->followed.proposer != 0) {
         log_say(&proposer->process.log, LOG_WARNING, "disconnect",
                 "the leader, proposer-%u, is silent: an election begins", status->followed.proposer);
-        status->followed = (struct ballot){0};
+        status->followed = (struct ballot){};
     }
 }
 
@@ -242,7 +242,7 @@ static void log_commands(struct proposer_process *proposer, const struct value *
 {
     struct message message;
 
-    for (size_t i = 0; value != NULL && i < value->count; i++) {
+    for (size_t i = 0; value != nullptr && i < value->count; i++) {
         if (read_command(proposer, &value->commands[i], &message)) {
             event_send(&proposer->process.log, &message);
         }
@@ -253,7 +253,7 @@ void proposer_log_sent(struct proposer_process *proposer)
 {
     for (size_t i = 0; i < proposer->actions.count; i++) {
         const struct paxos_message *message = proposer->actions.items[i].message;
-        for (size_t j = 0; message != NULL && j < message->count; j++) {
+        for (size_t j = 0; message != nullptr && j < message->count; j++) {
             log_commands(proposer, message->proposals[j].value);
         }
     }

@@ -21,7 +21,7 @@
 
 struct client_read {
     uint64_t token;
-    struct http_exchange *exchange; /* NULL once the client has its answer */
+    struct http_exchange *exchange; /* nullptr once the client has its answer */
     uint64_t since_ms;
     bool is_stale;
     struct text resource;            /* no bytes for PRINT; the bytes follow this struct */
@@ -47,10 +47,10 @@ static const char bad_answer[] = "a learner's answer is invalid";
 static void client_read_fail(struct proposer_process *proposer, struct client_read *read,
                              const char *sentence)
 {
-    if (read->exchange != NULL) {
+    if (read->exchange != nullptr) {
         http_add_header(read->exchange, "Retry-After", text_of("1"));
         obstacle_fail(proposer, read->exchange, HTTP_UNAVAILABLE, sentence);
-        read->exchange = NULL;
+        read->exchange = nullptr;
         proposer->stats.reads_failed++;
     }
 }
@@ -80,16 +80,16 @@ static void write_age(struct proposer_process *proposer, struct buffer *out, uin
 static void client_read_reply(struct proposer_process *proposer, struct client_read *read, uint64_t applied,
                               struct text item)
 {
-    bool is_get = read->resource.bytes != NULL;
+    bool is_get = read->resource.bytes != nullptr;
     struct buffer *out = process_body(&proposer->process);
 
-    if (read->exchange == NULL) {
+    if (read->exchange == nullptr) {
         return;
     }
-    (void)json_object_read(&proposer->reads.item, item, NULL); /* an invalid item has no members */
+    (void)json_object_read(&proposer->reads.item, item, nullptr); /* an invalid item has no members */
     const struct json_member *data = json_object_get(&proposer->reads.item, is_get ? "data" : "snapshot");
     const struct json_member *version = json_object_get(&proposer->reads.item, "version");
-    if (data == NULL) {
+    if (data == nullptr) {
         client_read_fail(proposer, read, bad_answer);
         return;
     }
@@ -100,7 +100,7 @@ static void client_read_reply(struct proposer_process *proposer, struct client_r
     }
     buffer_add_string(out, is_get ? ",\"value\":" : ",\"snapshot\":");
     json_write_member(out, data);
-    if (is_get && version != NULL) {
+    if (is_get && version != nullptr) {
         buffer_add_string(out, ",\"version\":");
         json_write_member(out, version);
     }
@@ -124,7 +124,7 @@ static void client_read_reply(struct proposer_process *proposer, struct client_r
 /* Fails the unanswered reads with `sentence`, and frees the batch. */
 static void end_batch(struct proposer_process *proposer, struct read_batch *batch, const char *sentence)
 {
-    while (batch->reads != NULL) {
+    while (batch->reads != nullptr) {
         client_read_fail(proposer, batch->reads, sentence);
         client_read_free(&batch->reads, batch->reads);
     }
@@ -171,8 +171,8 @@ static void ask(struct proposer_process *proposer, struct read_batch *batch)
 
 void client_reads_hedge(struct proposer_process *proposer)
 {
-    struct read_batch *batch = NULL;
-    struct read_batch *next = NULL;
+    struct read_batch *batch = nullptr;
+    struct read_batch *next = nullptr;
     uint64_t patience_ms = HEDGE_BEATS * (uint64_t)proposer->process.heartbeat_ms;
 
     HASH_ITER(hh, proposer->reads.batches, batch, next)
@@ -194,9 +194,9 @@ static void send_batch(struct proposer_process *proposer, struct client_read *re
     if (reads->is_stale) { /* such a read is alone in its batch */
         buffer_add_string(&batch->body, ",\"stale\":true");
     }
-    for (const struct client_read *read = reads; read != NULL; read = read->next) {
+    for (const struct client_read *read = reads; read != nullptr; read = read->next) {
         buffer_add_string(&batch->body, read == reads ? ",\"reads\":[" : ",");
-        if (read->resource.bytes != NULL) {
+        if (read->resource.bytes != nullptr) {
             json_add_string(&batch->body, "{\"resource\":", read->resource);
             buffer_add_char(&batch->body, '}');
         } else {
@@ -210,7 +210,7 @@ static void send_batch(struct proposer_process *proposer, struct client_read *re
 
 static void send_alone(struct proposer_process *proposer, struct client_read *read, uint64_t instance)
 {
-    struct client_read *reads = NULL;
+    struct client_read *reads = nullptr;
 
     DL_APPEND(reads, read);
     send_batch(proposer, reads, instance);
@@ -228,19 +228,19 @@ static struct client_read *find_read(struct proposer_process *proposer, uint64_t
 /* Sends the reads that the rule has released. Each batch waits for the highest of its instances. */
 void client_reads_send(struct proposer_process *proposer, const struct paxos_actions *actions)
 {
-    struct client_read *reads = NULL;
+    struct client_read *reads = nullptr;
     uint64_t instance = 0;
     unsigned count = 0;
 
     for (size_t i = 0; i < actions->count; i++) {
         const struct paxos_action *action = &actions->items[i];
-        struct client_read *read = action->type == PAXOS_READ ? find_read(proposer, action->token) : NULL;
-        if (read == NULL) {
+        struct client_read *read = action->type == PAXOS_READ ? find_read(proposer, action->token) : nullptr;
+        if (read == nullptr) {
             continue;
         }
         DL_DELETE(proposer->reads.unconfirmed, read);
         /* A PRINT may be refused, and must not take other reads with it. */
-        if (read->resource.bytes == NULL) {
+        if (read->resource.bytes == nullptr) {
             send_alone(proposer, read, action->instance);
             continue;
         }
@@ -249,10 +249,10 @@ void client_reads_send(struct proposer_process *proposer, const struct paxos_act
         count++;
         if (count % READS_TOGETHER == 0) {
             send_batch(proposer, reads, instance);
-            reads = NULL;
+            reads = nullptr;
         }
     }
-    if (reads != NULL) {
+    if (reads != nullptr) {
         send_batch(proposer, reads, instance);
     }
 }
@@ -272,7 +272,7 @@ static void reply_batch(struct proposer_process *proposer, struct read_batch *ba
         field_array(&proposer->reads.answer, "values", &values, &error) != 0) {
         return;
     }
-    while (batch->reads != NULL && field_next(&values, &item)) {
+    while (batch->reads != nullptr && field_next(&values, &item)) {
         client_read_reply(proposer, batch->reads, applied, item);
         client_read_free(&batch->reads, batch->reads);
     }
@@ -281,10 +281,10 @@ static void reply_batch(struct proposer_process *proposer, struct read_batch *ba
 /* Passes on a learner's 413. Every learner would answer the same, so the client must not try again. */
 static void refuse_batch(struct proposer_process *proposer, struct read_batch *batch, struct text body)
 {
-    for (struct client_read *read = batch->reads; read != NULL; read = read->next) {
-        if (read->exchange != NULL) {
+    for (struct client_read *read = batch->reads; read != nullptr; read = read->next) {
+        if (read->exchange != nullptr) {
             http_reply(read->exchange, HTTP_CONTENT_TOO_LARGE, "application/json", body);
-            read->exchange = NULL;
+            read->exchange = nullptr;
             proposer->stats.reads_failed++;
         }
     }
@@ -299,7 +299,7 @@ void client_reads_answered(struct proposer_process *proposer, const struct peer_
         proposer->reads.slow &= ~members_bit(answer->peer->number);
     }
     HASH_FIND(hh, proposer->reads.batches, &answer->tag, sizeof answer->tag, batch);
-    if (batch == NULL) {
+    if (batch == nullptr) {
         return; /* the call was a heartbeat, or another learner was faster */
     }
     batch->pending &= ~members_bit(answer->peer->number);
@@ -311,7 +311,7 @@ void client_reads_answered(struct proposer_process *proposer, const struct peer_
         ask(proposer, batch);
     } else {
         reply_batch(proposer, batch, answer->body);
-        proposer->stats.bad_replies += batch->reads != NULL;
+        proposer->stats.bad_replies += batch->reads != nullptr;
         end_batch(proposer, batch, bad_answer);
     }
 }
@@ -334,7 +334,7 @@ void client_reads_take(struct proposer_process *proposer, struct process_request
                                  .exchange = request->exchange,
                                  .since_ms = process_now(&proposer->process),
                                  .is_stale = is_stale};
-    if (resource.bytes != NULL) {
+    if (resource.bytes != nullptr) {
         texts_copy(&read->resource, (char *)(read + 1), &resource, 1);
     }
     if (is_stale) {
@@ -348,7 +348,7 @@ void client_reads_refuse(struct proposer_process *proposer, uint64_t token)
 {
     struct client_read *read = find_read(proposer, token);
 
-    if (read != NULL) {
+    if (read != nullptr) {
         client_read_fail(proposer, read, "this proposer no longer leads: try again");
         client_read_free(&proposer->reads.unconfirmed, read);
     }
@@ -366,14 +366,14 @@ void client_reads_tick(struct proposer_process *proposer)
     uint64_t now_ms = process_now(&proposer->process);
 
     for (struct client_read *read = proposer->reads.unconfirmed;
-         read != NULL && now_ms - read->since_ms >= CLIENT_WAIT_MS; read = read->next) {
+         read != nullptr && now_ms - read->since_ms >= CLIENT_WAIT_MS; read = read->next) {
         client_read_fail(proposer, read, "no majority confirms that this proposer leads: try again");
     }
 }
 
 void client_reads_leave(struct proposer_process *proposer)
 {
-    for (struct client_read *read = proposer->reads.unconfirmed; read != NULL; read = read->next) {
+    for (struct client_read *read = proposer->reads.unconfirmed; read != nullptr; read = read->next) {
         client_read_fail(proposer, read, "this proposer is shutting down");
     }
 }

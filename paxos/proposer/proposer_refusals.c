@@ -31,13 +31,14 @@ static void explain_other_members(struct proposer_process *proposer, struct erro
 {
     const struct paxos_message *other = proposer_find_other(&proposer->rule);
     uint32_t identities[PAXOS_MEMBERS_MAX];
-    struct buffer ours = {0};
-    struct buffer theirs = {0};
+    struct buffer ours = {};
+    struct buffer theirs = {};
 
     for (uint32_t i = 0; i < proposer->rule.options.acceptors; i++) {
-        identities[i] = proposer->rule.answers[i + 1] != NULL ? proposer->rule.answers[i + 1]->identity : 0;
+        identities[i] =
+            proposer->rule.answers[i + 1] != nullptr ? proposer->rule.answers[i + 1]->identity : 0;
     }
-    if (other != NULL) {
+    if (other != nullptr) {
         write_list(&ours, identities, proposer->rule.options.acceptors);
         write_list(&theirs, other->members.identities, other->members.count);
         error_set(error, ERROR_CONFIG,
@@ -60,10 +61,10 @@ static void explain_acceptors(struct proposer_process *proposer, struct error *e
 
     for (uint32_t i = 1; i <= proposer->rule.options.acceptors; i++) {
         const struct paxos_message *answer = proposer->rule.answers[i];
-        bool is_new = answer != NULL && answer->standing == STANDING_NEW;
-        bool is_named = proposer->rule.obstacle == OBSTACLE_SILENT ? answer == NULL : is_new;
-        answers += answer != NULL;
-        has_list = has_list || (answer != NULL && answer->members.count > 0);
+        bool is_new = answer != nullptr && answer->standing == STANDING_NEW;
+        bool is_named = proposer->rule.obstacle == OBSTACLE_SILENT ? answer == nullptr : is_new;
+        answers += answer != nullptr;
+        has_list = has_list || (answer != nullptr && answer->members.count > 0);
         if (is_named && length < sizeof names) {
             length += (size_t)snprintf(names + length, sizeof names - length, "%sacceptor-%" PRIu32,
                                        length > 0 ? ", " : "", i);
@@ -140,7 +141,7 @@ bool obstacle_is_full(struct proposer_process *proposer)
 void obstacle_fail(struct proposer_process *proposer, struct http_exchange *exchange, enum http_status status,
                    const char *sentence)
 {
-    struct error why = {0};
+    struct error why = {};
     char explained[2 * sizeof why.text];
 
     explain_obstacle(proposer, &why);
@@ -152,7 +153,7 @@ void obstacle_fail(struct proposer_process *proposer, struct http_exchange *exch
 static void explain_stranger(struct proposer_process *proposer, struct error *error)
 {
     for (uint32_t i = 1; proposer->rule.members.count > 0 && i <= proposer->rule.options.acceptors; i++) {
-        if (proposer->rule.answers[i] != NULL &&
+        if (proposer->rule.answers[i] != nullptr &&
             !membership_has(&proposer->rule.members, i, proposer->rule.answers[i]->identity)) {
             error_set(error, ERROR_CONFIG,
                       "acceptor-%u is not counted: its disk is not in the member list; see paxos members", i);
@@ -168,13 +169,13 @@ static void log_silent_acceptors(struct proposer_process *proposer)
     const struct proposer *rule = &proposer->rule;
     uint32_t failing = peers_with_circuit(&proposer->process.peers, ROLE_ACCEPTOR, CIRCUIT_OPEN);
     bool has_served = proposer->status.has_seen_leader;
-    struct error why = {0};
+    struct error why = {};
 
     if (!rule->checks_list || rule->obstacle != OBSTACLE_SILENT) {
         return;
     }
     for (uint32_t i = 1; i <= rule->options.acceptors; i++) {
-        if (rule->answers[i] == NULL && !members_contain(failing, i)) {
+        if (rule->answers[i] == nullptr && !members_contain(failing, i)) {
             return;
         }
     }
@@ -211,7 +212,7 @@ static void watch_learners(struct proposer_process *proposer)
 static void log_obstacle(struct proposer_process *proposer, uint64_t now_ms)
 {
     struct proposer_obstacles *obstacles = &proposer->obstacles;
-    struct error error = {0};
+    struct error error = {};
 
     if (obstacle_is_stranded(proposer) || !proposer->rule.knows_leader) {
         explain_obstacle(proposer, &error);
@@ -241,10 +242,10 @@ void obstacle_tick(struct proposer_process *proposer, uint64_t now_ms)
 
 int refusal_read_ports(struct proposer_process *proposer, struct error *error)
 {
-    const char *list = config_text("PUBLISHED_PORTS", NULL);
+    const char *list = config_text("PUBLISHED_PORTS", nullptr);
     uint32_t count = proposer->process.peers.of[ROLE_PROPOSER].count;
 
-    for (uint32_t i = 1; list != NULL && i <= count; i++) {
+    for (uint32_t i = 1; list != nullptr && i <= count; i++) {
         size_t length = strcspn(list, ",");
         char separator = i < count ? ',' : '\0';
         int64_t port;
@@ -281,7 +282,7 @@ static void add_leader_address(struct buffer *out, struct proposer_process *prop
 
     text_copy(authority, sizeof authority, host);
     bool is_unlisted =
-        target_read(&asked, authority, NULL) == 0 && !target_is_same(&asked, proposer->address.target);
+        target_read(&asked, authority, nullptr) == 0 && !target_is_same(&asked, proposer->address.target);
     if (is_unlisted && asked.port == proposer->published_ports[proposer->process.id]) {
         add_port_at(out, &asked, proposer->published_ports[leader->number]);
     } else if (is_unlisted && target_is_local(listed) && !target_is_local(&asked)) {

@@ -35,7 +35,7 @@ static int fail(struct error *error, const char *path, const char *what, int num
 static int write_state(struct proposer_process *proposer, const char *path, struct proposer_state state,
                        struct error *error)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     buffer_add_format(&text, "{\"nodeId\":%" PRIu32 ",\"proposalNumber\":%" PRIu64, proposer->process.id,
                       state.round);
@@ -55,7 +55,7 @@ static int write_state(struct proposer_process *proposer, const char *path, stru
 static int parse_state(struct text text, uint32_t id, bool is_checkpoint, struct proposer_state *state,
                        struct error *error)
 {
-    struct json_object object = {0};
+    struct json_object object = {};
     uint64_t owner;
     int code = json_object_read(&object, text, error);
 
@@ -75,7 +75,7 @@ static int parse_state(struct text text, uint32_t id, bool is_checkpoint, struct
 static int read_state(struct proposer_process *proposer, const char *path, bool is_checkpoint,
                       struct proposer_state *state, struct error *error)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
     struct error cause;
     int number = file_read(path, FILE_MAX, &text);
     int code = 0;
@@ -104,7 +104,7 @@ static char *checkpoint_path(struct proposer_process *proposer, char path[PATH_M
 static void read_checkpoint(struct proposer_process *proposer, const char *name)
 {
     char path[PATH_MAX];
-    struct proposer_state state = {0};
+    struct proposer_state state = {};
     uint64_t number = 0;
     struct error ignored;
 
@@ -126,10 +126,10 @@ static int read_checkpoints(struct proposer_process *proposer, struct error *err
         return error->code;
     }
     DIR *folder = opendir(path);
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return fail(error, path, N_("cannot be read"), errno);
     }
-    for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder)) {
+    for (const struct dirent *entry = readdir(folder); entry != nullptr; entry = readdir(folder)) {
         read_checkpoint(proposer, entry->d_name);
     }
     closedir(folder);

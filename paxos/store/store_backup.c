@@ -99,7 +99,7 @@ static void continue_update(struct store_backup *backup, uint32_t learner)
 
 void store_backup_take_page(struct store_backup *backup, const struct peer_reply *reply)
 {
-    struct json_object page = {0};
+    struct json_object page = {};
     struct error error;
     bool has_arrived = reply->status == HTTP_OK && field_read_batch(&page, reply->body, &error) == 0;
 

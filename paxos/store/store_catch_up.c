@@ -155,7 +155,7 @@ static void copy_writes(struct store_process *store)
     for (size_t i = 0; i < store->writes.count; i++) {
         const struct resource *item = &store->writes.items[i];
         const struct resource *stored = resources_find(&store->rule.resources, item->name);
-        if (stored == NULL || item->version > stored->version) {
+        if (stored == nullptr || item->version > stored->version) {
             store_disk_append(&store->disk, STORE_RECORD_COMMITTED, item);
             store->stats.copied++;
         }

@@ -30,27 +30,24 @@ static const char *const record_sql[STORE_RECORDS][STORE_RECORD_STATEMENTS] = {
 
 /* ---- reading ---- */
 
-static int take_resource(void *store, sqlite3_stmt *row, struct error *error)
+static int take_resource(void *store, sqlite3_stmt *row, struct error *)
 {
     struct resource write = resource_from_row(row);
 
-    (void)error;
     store_synchronize(store, &write);
     return 0;
 }
 
-static int take_pending(void *store, sqlite3_stmt *row, struct error *error)
+static int take_pending(void *store, sqlite3_stmt *row, struct error *)
 {
     struct resource write = resource_from_row(row);
 
-    (void)error;
     store_prepare(store, &write, clock_monotonic_ms());
     return 0;
 }
 
-static int take_complete(void *store, sqlite3_stmt *row, struct error *error)
+static int take_complete(void *store, sqlite3_stmt *row, struct error *)
 {
-    (void)error;
     store_completed(store, 1, (uint64_t)sqlite3_column_int64(row, 0));
     return 0;
 }
@@ -79,7 +76,7 @@ int store_disk_open(struct store_disk *disk, const char *folder, struct store *s
         code = store_disk_read(disk, store, error);
     }
     for (size_t type = 0; type < STORE_RECORDS; type++) {
-        for (size_t i = 0; code == 0 && i < STORE_RECORD_STATEMENTS && record_sql[type][i] != NULL; i++) {
+        for (size_t i = 0; code == 0 && i < STORE_RECORD_STATEMENTS && record_sql[type][i] != nullptr; i++) {
             code = database_prepare(database, record_sql[type][i], &disk->statements[type][i], error);
         }
     }
@@ -91,10 +88,10 @@ int store_disk_open(struct store_disk *disk, const char *folder, struct store *s
 void store_disk_append(struct store_disk *disk, enum store_record type, const struct resource *write)
 {
     disk->records++;
-    for (int i = 0; i < STORE_RECORD_STATEMENTS && disk->statements[type][i] != NULL; i++) {
+    for (int i = 0; i < STORE_RECORD_STATEMENTS && disk->statements[type][i] != nullptr; i++) {
         sqlite3_stmt *statement = disk->statements[type][i];
         struct error *error = journal_begin(&disk->journal);
-        if (error == NULL) {
+        if (error == nullptr) {
             return;
         }
         /* Binding a parameter that the statement lacks has no effect. */

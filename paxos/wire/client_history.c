@@ -25,7 +25,7 @@ cJSON *client_history_page(const struct client_history *history, uint64_t after,
     document_add_unsigned(page, "next", history->count);
     cJSON *items = cJSON_AddArrayToObject(page, "items");
     for (uint64_t number = first; number < history->count; number++) {
-        document_add_json(items, NULL, buffer_text(&history->items[number % HISTORY_MAX]));
+        document_add_json(items, nullptr, buffer_text(&history->items[number % HISTORY_MAX]));
     }
     return page;
 }

@@ -7,7 +7,7 @@
 
 void client_identity_init(struct client_identity *identity, const char *name, const struct uuid *uuid)
 {
-    *identity = (struct client_identity){0};
+    *identity = (struct client_identity){};
     snprintf(identity->id, sizeof identity->id, "%.60s.%.8s", name, uuid->text);
 }
 
@@ -21,31 +21,31 @@ int client_operation_read(struct client_operation *operation, const struct json_
     const struct json_member *resource = json_object_get(object, "resource");
     const struct json_member *data = json_object_get(object, "data");
 
-    if (name == NULL) {
+    if (name == nullptr) {
         return error_set(error, ERROR_FIELD_MISSING, "the field operation is missing");
     }
     if (name->kind != JSON_STRING) {
         return error_set(error, ERROR_FIELD_TYPE, "operation must be a string, not %s",
                          json_kind_name(name->kind));
     }
-    if (stale != NULL && stale->kind != JSON_BOOLEAN) {
+    if (stale != nullptr && stale->kind != JSON_BOOLEAN) {
         return error_set(error, ERROR_FIELD_TYPE, "stale must be true or false, not %s",
                          json_kind_name(stale->kind));
     }
     buffer_clear(scratch);
-    if (resource != NULL) {
+    if (resource != nullptr) {
         json_write_member(scratch, resource);
     }
     size_t middle = scratch->length;
-    if (data != NULL) {
+    if (data != nullptr) {
         json_write_member(scratch, data);
     }
     *operation = (struct client_operation){.operation = name->text,
-                                           .stale = stale != NULL && text_is(stale->text, "true")};
-    if (resource != NULL) {
+                                           .stale = stale != nullptr && text_is(stale->text, "true")};
+    if (resource != nullptr) {
         operation->resource = (struct text){scratch->bytes, middle};
     }
-    if (data != NULL) {
+    if (data != nullptr) {
         operation->data = (struct text){scratch->bytes + middle, scratch->length - middle};
     }
     return 0;
@@ -67,13 +67,13 @@ void client_operation_write(struct buffer *out, struct client_identity *identity
     json_add_string(out, "{\"clientId\":", text_of(operation->lane > 0 ? id : identity->id));
     buffer_add_format(out, ",\"timestamp\":%" PRIu64 ",\"operation\":", identity->last_stamp);
     json_write_string(out, operation->operation);
-    if (operation->resource.bytes != NULL) {
+    if (operation->resource.bytes != nullptr) {
         json_add_value(out, ",\"resource\":", operation->resource);
     }
-    if (operation->data.bytes != NULL) {
+    if (operation->data.bytes != nullptr) {
         json_add_value(out, ",\"data\":", operation->data);
     }
-    if (identity->notify != NULL) {
+    if (identity->notify != nullptr) {
         json_add_string(out, ",\"notify\":", text_of(identity->notify));
     }
     buffer_add_char(out, '}');
@@ -94,7 +94,7 @@ void client_write_brief(struct buffer *out, struct text json)
 
 static void write_members(struct buffer *out, const struct json_object *object, bool brief)
 {
-    struct buffer value = {0};
+    struct buffer value = {};
 
     for (size_t i = 0; i < object->count; i++) {
         json_write_string(out, object->members[i].name);
@@ -117,21 +117,21 @@ bool client_answer_write(struct buffer *out, const struct cluster_answer *answer
     const struct error *error = answer->error;
     struct error invalid;
 
-    if (error == NULL && json_object_read(object, answer->body, NULL) != 0) {
+    if (error == nullptr && json_object_read(object, answer->body, nullptr) != 0) {
         error_set(&invalid, ERROR_NOT_JSON, "the proposer's answer is invalid");
         error = &invalid;
     }
     buffer_add_char(out, '{');
-    if (error == NULL) {
+    if (error == nullptr) {
         write_members(out, object, form == ANSWER_BRIEF);
     } else {
         json_add_string(out, "\"error\":", text_of(form == ANSWER_TRANSLATED ? error->words : error->text));
         buffer_add_char(out, ',');
     }
-    if (answer->proposer != NULL) {
+    if (answer->proposer != nullptr) {
         json_add_string(out, "\"proposer\":", text_of(answer->proposer));
         buffer_add_char(out, ',');
     }
     buffer_add_format(out, "\"tries\":%u,\"latencyUs\":%" PRIu64 "}", answer->tries, answer->latency_us);
-    return error == NULL && answer->status >= 200 && answer->status < 300;
+    return error == nullptr && answer->status >= 200 && answer->status < 300;
 }

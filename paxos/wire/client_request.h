@@ -13,7 +13,7 @@
  * each lane has its own clientId. */
 struct client_identity {
     char id[80];             /* "client-1.5f1d7a70"; new at every start */
-    const char *notify;      /* the "host:port" that learners notify, or NULL; not owned */
+    const char *notify;      /* the "host:port" that learners notify, or nullptr; not owned */
     uint64_t last_stamp;     /* the timestamp of the last command */
     bool busy[CLIENT_LANES]; /* the lanes in use */
 };

@@ -72,7 +72,7 @@ static int require_fields(const struct found_fields *found, unsigned needed, str
 /* Refuses a value of the wrong type. */
 static int refuse_type(struct json_scan *scan, const char *name, const char *wanted, struct error *error)
 {
-    struct text value = {0};
+    struct text value = {};
 
     if (!json_scan_skip(scan, &value)) {
         return 0; /* the syntax error is reported at the end */
@@ -111,7 +111,7 @@ static int read_field(struct json_scan *scan, struct text name, struct found_fie
             return read_number(scan, (enum field)field, found, error);
         }
     }
-    json_scan_skip(scan, NULL);
+    json_scan_skip(scan, nullptr);
     return 0;
 }
 
@@ -121,7 +121,7 @@ static int read_field(struct json_scan *scan, struct text name, struct found_fie
 static int make_canonical(struct text text, struct client_command *command, struct buffer *made,
                           struct error *error)
 {
-    struct command_reader reader = {0};
+    struct command_reader reader = {};
     int code = command_json_read(&reader, text, error);
 
     *command = reader.command;
@@ -151,7 +151,7 @@ static int read_command(struct json_scan *scan, const char *name, struct command
     struct client_command *command = &batch->commands[batch->count++];
     struct text text = {scan->at, (size_t)(scan->end - scan->at)};
     size_t plain = command_json_read_plain(text, &operation, command);
-    *made = (struct buffer){0};
+    *made = (struct buffer){};
     if (plain > 0) { /* the fast path */
         json_scan_pass(scan, plain);
         return 0;
@@ -169,15 +169,15 @@ static int read_command(struct json_scan *scan, const char *name, struct command
     return make_canonical(text, command, made, error);
 }
 
-/* Reads the next value; NULL for null. The caller holds the reference. */
+/* Reads the next value; nullptr for null. The caller holds the reference. */
 static int scan_value(struct json_scan *scan, const char *name, struct value **value, struct error *error)
 {
     struct command_batch batch;
     int code = 0;
 
-    *value = NULL;
+    *value = nullptr;
     if (json_scan_peek(scan) == 'n') {
-        json_scan_skip(scan, NULL);
+        json_scan_skip(scan, nullptr);
         return 0;
     }
     if (json_scan_peek(scan) != '[') {
@@ -188,10 +188,10 @@ static int scan_value(struct json_scan *scan, const char *name, struct value **v
     while (code == 0 && json_scan_item(scan)) {
         code = read_command(scan, name, &batch, error);
     }
-    if (code == 0 && batch.count == 0 && scan->wrong == NULL) {
+    if (code == 0 && batch.count == 0 && scan->wrong == nullptr) {
         code = error_set(error, ERROR_FIELD_VALUE, "%s is empty: use null for a no-op", name);
     }
-    if (code == 0 && scan->wrong == NULL) {
+    if (code == 0 && scan->wrong == nullptr) {
         *value = value_create(batch.commands, batch.count);
     }
     for (size_t i = 0; i < batch.count; i++) {
@@ -222,8 +222,8 @@ struct message_shape {
     unsigned needs;      /* the set of further required fields */
     enum field instance; /* the field that holds the message's `instance` */
     enum field number;   /* the field that holds the message's `number` */
-    const char *list;    /* the name of its array of proposals, or NULL */
-    const char *verdict; /* the member that is written before the ballot of an answer, or NULL */
+    const char *list;    /* the name of its array of proposals, or nullptr */
+    const char *verdict; /* the member that is written before the ballot of an answer, or nullptr */
 };
 
 #define BALLOT (BIT(FIELD_ROUND) | BIT(FIELD_PROPOSER))
@@ -279,7 +279,7 @@ static int read_value(struct message_reader *reader, struct found_fields *found)
 /* `needs` is the set of fields that the proposal must have besides its instance and its value. */
 static int add_proposal(struct message_reader *reader, const struct found_fields *found, unsigned needs)
 {
-    if (reader->scan.wrong != NULL) {
+    if (reader->scan.wrong != nullptr) {
         return 0;
     }
     int code = require_fields(found, BIT(FIELD_INSTANCE) | needs, reader->error);
@@ -303,7 +303,7 @@ static int add_proposal(struct message_reader *reader, const struct found_fields
 /* Reads {"instanceId":7,"value":[…]}. An accepted proposal also has a ballot. */
 static int read_proposal(struct message_reader *reader)
 {
-    struct found_fields found = {0};
+    struct found_fields found = {};
     struct text name;
     int code = 0;
 
@@ -341,7 +341,7 @@ static int read_instance(struct message_reader *reader)
 static int read_identity(struct message_reader *reader)
 {
     struct membership *members = &reader->message->members;
-    struct found_fields found = {0};
+    struct found_fields found = {};
     int code = read_number(&reader->scan, FIELD_IDENTITY, &found, reader->error);
 
     if (code == 0 && members->count == PAXOS_MEMBERS_MAX) {
@@ -398,7 +398,7 @@ static int read_member(struct message_reader *reader, struct text name)
     if (type == PAXOS_HEARTBEAT && text_is(name, "firstUndecided")) {
         return read_number(&reader->scan, FIELD_INSTANCE, &reader->found, reader->error);
     }
-    if (list != NULL && text_is(name, list)) {
+    if (list != nullptr && text_is(name, list)) {
         bool answers = reader->shape == &shapes[PAXOS_ACCEPTED];
         return read_list(reader, list, answers ? read_instance : read_proposal);
     }
@@ -420,7 +420,7 @@ static void fill_message(struct message_reader *reader)
     const struct message_shape *shape = reader->shape;
 
     message->from = (uint32_t)of[shape->from];
-    message->ballot = (shape->needs & BALLOT) != 0 ? ballot_of(&reader->found) : (struct ballot){0};
+    message->ballot = (shape->needs & BALLOT) != 0 ? ballot_of(&reader->found) : (struct ballot){};
     message->instance = of[shape->instance];
     message->number = of[shape->number];
     message->membership = of[FIELD_MEMBERSHIP];
@@ -447,7 +447,7 @@ static int finish(struct message_reader *reader)
         return json_scan_refuse(&reader->scan, reader->error);
     }
     int code = require_fields(&reader->found, needs, reader->error);
-    bool lacks_list = code == 0 && shape->list != NULL && !reader->has_list;
+    bool lacks_list = code == 0 && shape->list != nullptr && !reader->has_list;
     if (lacks_list && reader->found.has_value) {
         code = add_proposal(reader, &reader->found, 0); /* a short Accept has one "value" instead of a list */
     } else if (lacks_list) {
@@ -472,9 +472,9 @@ static struct paxos_message *read_message(enum paxos_type type, const struct mes
 
     if (!text_is_utf8(body)) {
         error_set(error, ERROR_NOT_UTF8, "not valid UTF-8");
-        return NULL;
+        return nullptr;
     }
-    reader.message = paxos_message_create(type, 0, (struct ballot){0}, 0);
+    reader.message = paxos_message_create(type, 0, (struct ballot){}, 0);
     json_scan_enter(&reader.scan, '{');
     while (code == 0 && json_scan_member(&reader.scan, &name)) {
         code = read_member(&reader, name);
@@ -485,7 +485,7 @@ static struct paxos_message *read_message(enum paxos_type type, const struct mes
     value_release(reader.found.value);
     if (code != 0) {
         paxos_message_release(reader.message);
-        return NULL;
+        return nullptr;
     }
     return reader.message;
 }
@@ -521,7 +521,7 @@ static void write_ballot(struct buffer *out, const char *before, struct ballot b
 
 void message_json_write_value(struct buffer *out, const struct value *value)
 {
-    if (value == NULL) {
+    if (value == nullptr) {
         buffer_add_string(out, "null");
         return;
     }
@@ -605,7 +605,7 @@ void message_json_write(struct buffer *out, const struct paxos_message *message)
     } else {
         write_field(out, "{", shape->from, message->from);
     }
-    if (shape->verdict != NULL) {
+    if (shape->verdict != nullptr) {
         write_ballot(out, shape->verdict, message->ballot);
     }
     if (shape->needs == LIST_REPLY_NEEDS) {
@@ -622,7 +622,7 @@ void message_json_write(struct buffer *out, const struct paxos_message *message)
     }
     if (message->type == PAXOS_PROMISE) {
         write_accepted(out, message, 0, SIZE_MAX);
-    } else if (shape->list != NULL) {
+    } else if (shape->list != nullptr) {
         write_list(out, message);
     }
     if (message->members.count > 0) {

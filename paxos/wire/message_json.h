@@ -43,7 +43,7 @@
 /* The answer to a heartbeat from a learner that cannot catch up. Other learners answer {}. */
 #define MESSAGE_JSON_STRANDED "{\"stranded\":true}\n"
 
-/* Parses a message; the caller holds one reference. Returns NULL after setting `error`. PAXOS_ACCEPTED is
+/* Parses a message; the caller holds one reference. Returns nullptr after setting `error`. PAXOS_ACCEPTED is
  * read as the answer to /accept, which has no values. */
 struct paxos_message *message_json_read(enum paxos_type type, struct text body, struct error *error);
 

@@ -62,7 +62,7 @@ int snapshot_put_page(struct buffer *out, uint32_t learner, uint64_t instance,
                       const struct learner_state *state, const struct sessions *sessions,
                       const struct json_object *question, struct error *error)
 {
-    const struct resource *first = NULL;
+    const struct resource *first = nullptr;
     uint64_t noted = 0;
 
     if (writes_find_page(&state->resources, question, &first, error) != 0 ||
@@ -86,13 +86,13 @@ void snapshot_free(struct snapshot *snapshot)
     learner_state_free(&snapshot->state);
     sessions_free(&snapshot->sessions);
     writes_free(&snapshot->writes);
-    *snapshot = (struct snapshot){0};
+    *snapshot = (struct snapshot){};
 }
 
 void snapshot_put_question(struct buffer *out, const struct snapshot *snapshot)
 {
     const struct resources *resources = &snapshot->state.resources;
-    struct text newest = resources->first != NULL ? resources->first->prev->name : text_of("");
+    struct text newest = resources->first != nullptr ? resources->first->prev->name : text_of("");
 
     json_add_int(out, "{\"after\":", (int64_t)resources_version(resources));
     json_add_int(out, ",\"noted\":", (int64_t)snapshot->sessions.noted);
@@ -115,12 +115,12 @@ static uint32_t take_digest(struct json_scan *digests)
 int snapshot_take_sessions(struct sessions *sessions, const struct json_object *page, uint64_t *instance,
                            uint64_t *noted, struct error *error)
 {
-    struct json_scan items = {0};
-    struct json_scan digests = {0};
+    struct json_scan items = {};
+    struct json_scan digests = {};
     struct text client, timestamp;
     struct session session;
     uint64_t from = 0;
-    bool has_digests = json_object_get(page, "digests") != NULL;
+    bool has_digests = json_object_get(page, "digests") != nullptr;
 
     if (field_number(page, "instanceId", 0, PAXOS_INSTANCE_MAX, instance, error) != 0 ||
         field_number(page, "noted", 0, PAXOS_INSTANCE_MAX, noted, error) != 0 ||

@@ -7,8 +7,10 @@
 
 /* ---- parsing writes ---- */
 
-const char *const store_answer_names[] = {
-    [STORE_READY] = "ready", [STORE_BUSY] = "busy", [STORE_DONE] = "done", [STORE_UNKNOWN] = "unknown"};
+const char *const store_answer_names[] = {[STORE_READY] = "ready",
+                                          [STORE_BUSY] = "busy",
+                                          [STORE_DONE] = "done",
+                                          [STORE_UNKNOWN] = "unknown"};
 
 /* Appends the name, a NUL and the data to `bytes`. The pointers are set later, because `bytes` may still
  * move. */
@@ -16,14 +18,14 @@ static int read_one(struct writes *writes, const struct json_object *object, boo
                     struct error *error)
 {
     const struct json_member *data = json_object_get(object, "data");
-    struct resource write = {0};
+    struct resource write = {};
 
     if (field_number(object, "number", 1, PAXOS_INSTANCE_MAX, &write.version, error) != 0 ||
         field_resource(object, &write.name, error) != 0 ||
         field_optional(object, "timestamp", 0, PAXOS_INSTANCE_MAX, &write.timestamp, error) != 0) {
         return error->code;
     }
-    if (with_data && data == NULL) {
+    if (with_data && data == nullptr) {
         return error_set(error, ERROR_FIELD_MISSING, "%s is missing", "data");
     }
     buffer_add_text(&writes->bytes, write.name);
@@ -82,7 +84,7 @@ int writes_read(struct writes *writes, const struct json_object *body, bool with
     writes->count = 0;
     writes->part = false;
     buffer_clear(&writes->bytes);
-    if (json_object_get(body, "writes") == NULL && json_object_get(body, "number") != NULL) {
+    if (json_object_get(body, "writes") == nullptr && json_object_get(body, "number") != nullptr) {
         code = read_one(writes, body, with_data, error);
         writes->first = code == 0 ? writes->items[0].version : 0;
         writes->last = writes->first;
@@ -98,7 +100,7 @@ void writes_free(struct writes *writes)
     free(writes->items);
     buffer_free(&writes->bytes);
     json_object_free(&writes->item);
-    *writes = (struct writes){0};
+    *writes = (struct writes){};
 }
 
 /* ---- formatting writes ---- */
@@ -120,7 +122,7 @@ bool writes_put(struct buffer *out, const struct resource *first, bool with_data
     size_t start = out->length;
 
     buffer_add_string(out, ",\"writes\":[");
-    for (size_t count = 0; write != NULL && count < WRITES_MAX; write = write->next, count++) {
+    for (size_t count = 0; write != nullptr && count < WRITES_MAX; write = write->next, count++) {
         if (count > 0 && out->length - start + write->name.length + write->data.length > WRITES_BYTES_MAX) {
             break;
         }
@@ -128,7 +130,7 @@ bool writes_put(struct buffer *out, const struct resource *first, bool with_data
         writes_put_one(out, write, with_data);
     }
     buffer_add_char(out, ']');
-    return write == NULL;
+    return write == nullptr;
 }
 
 int writes_find_page(const struct resources *resources, const struct json_object *question,
@@ -141,7 +143,7 @@ int writes_find_page(const struct resources *resources, const struct json_object
         field_check_kind(name, "resource", JSON_STRING, error) != 0) {
         return error->code;
     }
-    *first = resources_after(resources, after, name != NULL ? name->text : text_of(""));
+    *first = resources_after(resources, after, name != nullptr ? name->text : text_of(""));
     return 0;
 }
 
@@ -149,7 +151,7 @@ int writes_find_page(const struct resources *resources, const struct json_object
 int writes_put_page(struct buffer *out, const struct resources *resources, uint64_t complete,
                     const struct json_object *question, struct error *error)
 {
-    const struct resource *first = NULL;
+    const struct resource *first = nullptr;
 
     if (writes_find_page(resources, question, &first, error) != 0) {
         return error->code;
@@ -175,7 +177,7 @@ void reads_snapshot(const struct resources *resources, struct buffer *out)
     const struct resource **sorted = memory_new_zeroed(resources->count + 1, sizeof(struct resource *));
     size_t count = 0;
 
-    for (const struct resource *resource = resources->first; resource != NULL; resource = resource->next) {
+    for (const struct resource *resource = resources->first; resource != nullptr; resource = resource->next) {
         sorted[count++] = resource;
     }
     qsort(sorted, count, sizeof(struct resource *), by_name);
@@ -193,7 +195,7 @@ static int read_item(struct text text, struct json_object *item, struct text *na
 {
     int code = json_object_read(item, text, error);
 
-    *name = (struct text){0};
+    *name = (struct text){};
     if (code != 0 || field_is_true(item, "all")) {
         return code;
     }
@@ -203,10 +205,10 @@ static int read_item(struct text text, struct json_object *item, struct text *na
 /* True if reads_snapshot stays within its limit. Copies no data, so that a refusal is quick. */
 static bool snapshot_fits(const struct resources *resources)
 {
-    struct buffer name = {0};
+    struct buffer name = {};
     size_t bytes = 0;
 
-    for (const struct resource *resource = resources->first; resource != NULL; resource = resource->next) {
+    for (const struct resource *resource = resources->first; resource != nullptr; resource = resource->next) {
         buffer_clear(&name);
         json_add_string(&name, ", ", resource->name);
         bytes += name.length + strlen(": ") + resource->data.length;
@@ -220,9 +222,9 @@ static void answer_one(const struct resources *resources, struct text name, stru
 {
     static const struct resource none = {.data = {"null", 4}};
 
-    if (name.bytes != NULL) {
+    if (name.bytes != nullptr) {
         const struct resource *found = resources_find(resources, name);
-        const struct resource *shown = found != NULL ? found : &none;
+        const struct resource *shown = found != nullptr ? found : &none;
         json_add_value(out, "{\"data\":", shown->data);
         json_add_int(out, ",\"version\":", (int64_t)shown->version);
         json_add_int(out, ",\"timestamp\":", (int64_t)shown->timestamp);
@@ -233,7 +235,7 @@ static void answer_one(const struct resources *resources, struct text name, stru
     buffer_add_char(out, '}');
 }
 
-/* With NULL for `resources` and `out`, only validates the request. */
+/* With nullptr for `resources` and `out`, only validates the request. */
 static int each_read(const struct resources *resources, const struct json_object *question,
                      struct json_object *item, struct buffer *out, struct error *error)
 {
@@ -248,11 +250,11 @@ static int each_read(const struct resources *resources, const struct json_object
             return error_set(error, ERROR_TOO_LONG, "reads has more than %d items", READS_MAX);
         }
         code = read_item(text, item, &name, error);
-        if (code == 0 && out != NULL) {
+        if (code == 0 && out != nullptr) {
             if (out->length > READS_BYTES) {
                 return error_set(error, ERROR_TOO_LONG, "the requested values are too large for one answer");
             }
-            if (name.bytes == NULL && !snapshot_fits(resources)) {
+            if (name.bytes == nullptr && !snapshot_fits(resources)) {
                 return error_set(
                     error, ERROR_TOO_LONG,
                     "the store is too large for PRINT, which shows at most %d MiB: read single keys with GET",
@@ -276,5 +278,5 @@ int reads_answer(const struct resources *resources, const struct json_object *qu
 
 int reads_check(const struct json_object *question, struct json_object *item, struct error *error)
 {
-    return each_read(NULL, question, item, NULL, error);
+    return each_read(nullptr, question, item, nullptr, error);
 }

@@ -43,7 +43,7 @@ bool writes_put(struct buffer *out, const struct resource *first, bool with_data
 int writes_put_page(struct buffer *out, const struct resources *resources, uint64_t complete,
                     const struct json_object *question, struct error *error);
 
-/* Finds the first write of that answer: NULL if there is none. */
+/* Finds the first write of that answer: nullptr if there is none. */
 int writes_find_page(const struct resources *resources, const struct json_object *question,
                      const struct resource **first, struct error *error);
 

@@ -90,7 +90,7 @@ static void connect_to_broker(struct bare *bare, char *url)
     expect_ok(amqp_parse_url(url, &info), "the URL of the broker");
     bare->connection = amqp_new_connection();
     amqp_socket_t *socket = amqp_tcp_socket_new(bare->connection);
-    if (socket == NULL) {
+    if (socket == nullptr) {
         give_up("connecting", "out of memory");
     }
     expect_ok(amqp_socket_open(socket, info.host, info.port), "connecting");
@@ -157,7 +157,7 @@ static void sleep_until(uint64_t then_ns)
 {
     struct timespec then = {.tv_sec = (time_t)(then_ns / 1000000000),
                             .tv_nsec = (long)(then_ns % 1000000000)};
-    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &then, NULL) == EINTR) {
+    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &then, nullptr) == EINTR) {
         /* A signal has interrupted the sleep. */
     }
 }
@@ -218,7 +218,7 @@ static int64_t age_of(amqp_bytes_t body)
     }
     const char *seconds = (const char *)body.bytes + body.len - 1 - STAMP_LENGTH;
     const char *fraction = seconds + strlen("0000000000.");
-    return clock_wall_us() - strtoll(seconds, NULL, 10) * 1000000 - strtoll(fraction, NULL, 10);
+    return clock_wall_us() - strtoll(seconds, nullptr, 10) * 1000000 - strtoll(fraction, nullptr, 10);
 }
 
 static void consume_all(const struct bare *bare, int64_t *ages)

@@ -26,10 +26,9 @@ struct waiting_request {
 static struct waiting_request *waiting;
 static size_t waiting_count, waiting_capacity;
 
-static void on_request(struct http_server *same, struct http_exchange *exchange,
+static void on_request(struct http_server *, struct http_exchange *exchange,
                        const struct http_request *request)
 {
-    (void)same;
     buffer_add(&batch, request->body.bytes, request->body.length);
     buffer_add_char(&batch, '\n');
     waiting = memory_grow(waiting, &waiting_capacity, waiting_count + 1, sizeof *waiting);
@@ -54,9 +53,8 @@ static void write_batch(void)
 }
 
 /* Runs after the loop has read all available requests. Flushes their bodies, and answers them. */
-static void on_turn(uv_check_t *check)
+static void on_turn(uv_check_t *)
 {
-    (void)check;
     if (waiting_count == 0) {
         return;
     }

@@ -71,7 +71,7 @@ static int granted_buffer(int receiver)
 
 static uint32_t dropped(int receiver)
 {
-    uint32_t memory_info[SK_MEMINFO_VARS] = {0};
+    uint32_t memory_info[SK_MEMINFO_VARS] = {};
     socklen_t length = sizeof memory_info;
 
     if (getsockopt(receiver, SOL_SOCKET, SO_MEMINFO, memory_info, &length) != 0) {
@@ -91,7 +91,7 @@ static bool is_new_end(const char *datagram, size_t length)
 {
     static char seen[16][64];
     static size_t count;
-    char name[64] = {0};
+    char name[64] = {};
     struct text rest = {datagram + sizeof BENCH_END - 1, length - (sizeof BENCH_END - 1)};
 
     text_copy(name, sizeof name, text_take(&rest, '"'));
@@ -115,7 +115,7 @@ static unsigned long count_datagrams(int receiver, unsigned long senders)
         headers[i].msg_hdr = (struct msghdr){.msg_iov = &pieces[i], .msg_iovlen = 1};
     }
     while (senders > 0) {
-        int count = recvmmsg(receiver, headers, BATCH, MSG_WAITFORONE, NULL);
+        int count = recvmmsg(receiver, headers, BATCH, MSG_WAITFORONE, nullptr);
         if (count < 0 && errno != EINTR) {
             die("recvmmsg");
         }

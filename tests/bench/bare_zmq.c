@@ -14,7 +14,7 @@ static void *open_socket(void *context, int type)
 {
     void *socket = zmq_socket(context, type);
 
-    if (socket == NULL) {
+    if (socket == nullptr) {
         die("zmq_socket");
     }
     return socket;
@@ -42,7 +42,7 @@ static void proxy(void *context, int front_type, int back_type)
     void *back = listen_somewhere(context, back_type);
 
     end_line();
-    zmq_proxy(front, back, NULL);
+    zmq_proxy(front, back, nullptr);
     die("zmq_proxy");
 }
 
@@ -66,7 +66,7 @@ int main(int argc, char **argv)
 {
     void *context = zmq_ctx_new();
 
-    if (context == NULL) {
+    if (context == nullptr) {
         die("zmq_ctx_new");
     }
     if (argc == 2 && strcmp(argv[1], "queue") == 0) {

@@ -58,7 +58,7 @@ struct blaster {
 static void nap(long ns)
 {
     struct timespec time = {.tv_nsec = ns};
-    (void)nanosleep(&time, NULL); /* waking early does no harm */
+    (void)nanosleep(&time, nullptr); /* waking early does no harm */
 }
 
 /* ---- encoding ---- */
@@ -109,7 +109,7 @@ static struct iovec datagram(const struct blaster *blaster, size_t index)
 
 static uint32_t receiver_memory(const struct blaster *blaster, int index, int what)
 {
-    uint32_t memory_info[SK_MEMINFO_VARS] = {0};
+    uint32_t memory_info[SK_MEMINFO_VARS] = {};
     socklen_t length = sizeof memory_info;
 
     if (getsockopt(blaster->receivers[index], SOL_SOCKET, SO_MEMINFO, memory_info, &length) != 0) {

@@ -99,7 +99,7 @@ static void note_wait(uint64_t now_ns, uint64_t asked_ns)
 
 static bool contains(struct text text, const char *string)
 {
-    return memmem(text.bytes, text.length, string, strlen(string)) != NULL;
+    return memmem(text.bytes, text.length, string, strlen(string)) != nullptr;
 }
 
 static void on_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
@@ -132,9 +132,8 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
 
 /* ---- getting ready ---- */
 
-static void on_retry(uv_timer_t *timer)
+static void on_retry(uv_timer_t *)
 {
-    (void)timer;
     uv_stop(&blaster.loop);
 }
 

@@ -129,7 +129,7 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
         fail("a publication came that was not published");
     }
     memcpy(digits, frames[1].bytes + fan_out.number_at, NUMBER_DIGITS);
-    uint64_t number = strtoull(digits, NULL, 10);
+    uint64_t number = strtoull(digits, nullptr, 10);
     uint64_t now_ns = uv_hrtime();
     if (number == 0) {
         receive_first(subscriber);
@@ -141,11 +141,9 @@ static void on_publication(struct zmq_socket *socket, const struct text *frames,
     }
 }
 
-static void on_nothing(struct zmq_socket *socket, const struct text *frames, size_t count)
+static void on_nothing(struct zmq_socket *socket, const struct text *, size_t)
 {
     (void)socket; /* a publisher receives nothing */
-    (void)frames;
-    (void)count;
 }
 
 /* ---- starting ---- */
@@ -178,9 +176,8 @@ static void open_all(const char *publishers, const char *subscribers)
     }
 }
 
-static void on_retry(uv_timer_t *timer)
+static void on_retry(uv_timer_t *)
 {
-    (void)timer;
     uv_stop(&fan_out.loop);
 }
 

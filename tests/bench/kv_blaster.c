@@ -61,18 +61,17 @@ struct question {
     char reply[512];
 };
 
-static void on_answer(struct grpc_request *request, int status, struct text reply, bool sent)
+static void on_answer(struct grpc_request *request, int status, struct text reply, bool)
 {
     struct question *question = container_of(request, struct question, request);
 
-    (void)sent;
     question->answered = status == GRPC_OK;
     snprintf(question->reply, sizeof question->reply, "%.*s", (int)reply.length, reply.bytes);
     question->done = true;
     uv_stop(&blaster.loop);
 }
 
-/* Makes one call. Returns the reply, which is valid until the next call, or NULL if none came. */
+/* Makes one call. Returns the reply, which is valid until the next call, or nullptr if none came. */
 static const char *ask(struct grpc_client *client, const char *method, const char *message)
 {
     static struct question question;
@@ -82,7 +81,7 @@ static const char *ask(struct grpc_client *client, const char *method, const cha
     while (!question.done) {
         uv_run(&blaster.loop, UV_RUN_DEFAULT);
     }
-    return question.answered ? question.reply : NULL;
+    return question.answered ? question.reply : nullptr;
 }
 
 /* Repeats a call until its reply contains `expected`. */
@@ -92,9 +91,9 @@ static void call_until(struct grpc_client *client, const char *method, const cha
     uint64_t until_ms = clock_monotonic_ms() + READY_MS;
     const char *reply = ask(client, method, message);
 
-    while (reply == NULL || strstr(reply, expected) == NULL) {
+    while (reply == nullptr || strstr(reply, expected) == nullptr) {
         if (clock_monotonic_ms() >= until_ms) {
-            fprintf(stderr, "%s %s: %s\n", method, message, reply != NULL ? reply : "no answer");
+            fprintf(stderr, "%s %s: %s\n", method, message, reply != nullptr ? reply : "no answer");
             exit(1);
         }
         uv_sleep(NAP_MS);
@@ -156,9 +155,8 @@ static void end_one(void)
 
 static void start_slot(struct slot *slot);
 
-static void on_slot_done(struct grpc_request *request, int status, struct text reply, bool sent)
+static void on_slot_done(struct grpc_request *request, int status, struct text reply, bool)
 {
-    (void)sent;
     expect_ok(status, reply);
     if (blaster.to_start > 0) {
         start_slot(container_of(request, struct slot, request));
@@ -179,9 +177,8 @@ static void start_slot(struct slot *slot)
     grpc_client_call(slot->client, &slot->request, SET, (struct text){message, (size_t)length}, TIMEOUT_MS);
 }
 
-static void on_set_done(struct grpc_request *request, int status, struct text reply, bool sent)
+static void on_set_done(struct grpc_request *request, int status, struct text reply, bool)
 {
-    (void)sent;
     expect_ok(status, reply);
     container_of(request, struct set, request)->answered_us = clock_wall_us();
     end_one();
@@ -217,7 +214,7 @@ static void open_client(struct grpc_client *client, const char *target)
 {
     struct error error;
 
-    *client = (struct grpc_client){0};
+    *client = (struct grpc_client){};
     if (grpc_client_init(client, &blaster.loop, target, &error) != 0) {
         fprintf(stderr, "%s\n", error.text);
         exit(2);

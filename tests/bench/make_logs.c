@@ -97,7 +97,7 @@ static struct message *new_command(const struct replica *node, size_t number)
 static void deliver(struct replica *node, struct message *command)
 {
     uint64_t ordem_local = kv_store_apply(&node->store, command);
-    event_deliver(&node->log, command, ordem_local, (struct text){0});
+    event_deliver(&node->log, command, ordem_local, (struct text){});
 }
 
 /* How many commands a node is behind the newest one. */

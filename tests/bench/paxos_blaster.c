@@ -146,11 +146,10 @@ static size_t add_field(char *out, unsigned field, const char *bytes, size_t len
     return length + 2;
 }
 
-static void on_etcd_done(struct grpc_request *call, int status, struct text reply, bool sent)
+static void on_etcd_done(struct grpc_request *call, int status, struct text reply, bool)
 {
     struct client *client = container_of(call, struct client, call);
 
-    (void)sent;
     /* A read must return a value. */
     if (status != GRPC_OK || (!client->writes && reply.length < VALUE_LENGTH)) {
         fail_on_answer(status, reply);
@@ -371,7 +370,7 @@ int main(int argc, char **argv)
             driver = &systems[i];
         }
     }
-    if (driver == NULL || argc < 7 || argc > 6 + TARGETS_MAX) {
+    if (driver == nullptr || argc < 7 || argc > 6 + TARGETS_MAX) {
         fputs("usage: paxos_blaster etcd|etcd-each|paxos|pipelined|bare write|read "
               "CLIENTS MILLISECONDS COUNT TARGET...\n",
               stderr);

@@ -35,7 +35,7 @@ static int on_message_complete(llhttp_t *parser)
     struct pipeline *pipeline = container_of(parser, struct pipeline, parser);
     struct pipeline_ask *ask = pipeline->first;
 
-    if (ask == NULL) {
+    if (ask == nullptr) {
         give_up(pipeline, "an answer without a request");
     }
     pipeline->first = ask->next;
@@ -48,7 +48,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
 {
     llhttp_t *parser = &pipeline_of(tcp)->parser;
 
-    return llhttp_execute(parser, bytes, length) == HPE_OK ? NULL : "the answer is not HTTP";
+    return llhttp_execute(parser, bytes, length) == HPE_OK ? nullptr : "the answer is not HTTP";
 }
 
 /* ---- requests ---- */
@@ -74,8 +74,8 @@ void pipeline_post(struct pipeline *pipeline, struct pipeline_ask *ask, const ch
     buffer_add_string(out, "\r\n\r\n");
     buffer_add(out, body.bytes, body.length);
 
-    ask->next = NULL;
-    if (pipeline->first == NULL) {
+    ask->next = nullptr;
+    if (pipeline->first == nullptr) {
         pipeline->first = ask;
     } else {
         pipeline->last->next = ask;
@@ -88,7 +88,7 @@ void pipeline_post(struct pipeline *pipeline, struct pipeline_ask *ask, const ch
 
 static void on_lost(struct tcp_connection *tcp, const char *why)
 {
-    give_up(pipeline_of(tcp), why != NULL ? why : "closed");
+    give_up(pipeline_of(tcp), why != nullptr ? why : "closed");
 }
 
 static const struct tcp_protocol protocol = {.on_open = tcp_touch,

@@ -47,12 +47,11 @@ struct target_lookup *target_resolve(const struct target *target, uv_loop_t *loo
     (void)target, (void)loop;
     fuzzer.on_resolved = on_resolved;
     fuzzer.owner = owner;
-    return NULL;
+    return nullptr;
 }
 
-void target_lookup_cancel(struct target_lookup *lookup)
+void target_lookup_cancel(struct target_lookup *)
 {
-    (void)lookup;
 }
 
 /* The link frees the address. */
@@ -63,7 +62,7 @@ static void finish_lookup(void)
     *address = (struct addrinfo){.ai_family = AF_UNIX,
                                  .ai_addr = (struct sockaddr *)&fuzzer.address,
                                  .ai_addrlen = fuzzer.address_size};
-    fuzzer.on_resolved(fuzzer.owner, address, NULL);
+    fuzzer.on_resolved(fuzzer.owner, address, nullptr);
 }
 
 /* ---- the link's callbacks ---- */
@@ -89,9 +88,8 @@ static void on_delivery(struct amqp_link *link, const struct amqp_delivery *deli
     }
 }
 
-static void on_done(struct amqp_publish *publish, int code)
+static void on_done(struct amqp_publish *, int code)
 {
-    (void)publish;
     assert(code == 0 || code == ERROR_BROKER);
     fuzzer.completed++;
 }
@@ -111,7 +109,7 @@ static void start_once(void)
     assert(getsockname(fuzzer.listener, address, &fuzzer.address_size) == 0);
     assert(listen(fuzzer.listener, 1) == 0);
     assert(uv_loop_init(&fuzzer.loop) == 0);
-    assert(log_open(&fuzzer.log, &(struct log_options){.node = "node1", .screen = -1}, NULL) == 0);
+    assert(log_open(&fuzzer.log, &(struct log_options){.node = "node1", .screen = -1}, nullptr) == 0);
 }
 
 static void open_link(struct amqp_link *link, uint8_t choice)
@@ -136,7 +134,7 @@ static void open_link(struct amqp_link *link, uint8_t choice)
 /* Sends the bytes and hangs up. The link's own output is read and dropped. */
 static void play_broker(const uint8_t *data, size_t size, size_t piece)
 {
-    int connection = accept4(fuzzer.listener, NULL, NULL, SOCK_NONBLOCK);
+    int connection = accept4(fuzzer.listener, nullptr, nullptr, SOCK_NONBLOCK);
     char output[LARGE_PIECE];
 
     assert(connection >= 0);
@@ -153,9 +151,8 @@ static void play_broker(const uint8_t *data, size_t size, size_t piece)
 }
 
 /* A closing link waits a second for its confirms. This function ends the wait. */
-static void expire_timer(uv_handle_t *handle, void *argument)
+static void expire_timer(uv_handle_t *handle, void *)
 {
-    (void)argument;
     if (handle->type == UV_TIMER && uv_is_active(handle)) {
         uv_timer_t *timer = (uv_timer_t *)handle;
         uv_timer_start(timer, timer->timer_cb, 0, 0);
@@ -176,8 +173,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     finish_lookup();
     play_broker(data + 1, size - 1, (data[0] & IN_PIECES) != 0 ? SMALL_PIECE : LARGE_PIECE);
     amqp_link_close(&link);
-    uv_walk(&fuzzer.loop, expire_timer, NULL);
+    uv_walk(&fuzzer.loop, expire_timer, nullptr);
     uv_run(&fuzzer.loop, UV_RUN_DEFAULT);
-    assert(link.client == NULL && fuzzer.completed == PUBLISHES);
+    assert(link.client == nullptr && fuzzer.completed == PUBLISHES);
     return 0;
 }

@@ -7,7 +7,7 @@ static void encode(const struct chat_message *message, enum chat_direction direc
                    enum chat_encoding encoding, struct buffer *out)
 {
     buffer_clear(out);
-    assert(chat_message_encode(message, direction, encoding, SIZE_MAX, out, NULL) == 0);
+    assert(chat_message_encode(message, direction, encoding, SIZE_MAX, out, nullptr) == 0);
 }
 
 /* Whatever a message converts to must be within the limits of the rules. */
@@ -32,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct chat_message message, again;
     static struct buffer first, second, json;
-    struct error error = {0};
+    struct error error = {};
 
     if (size == 0) {
         return 0;

@@ -14,7 +14,7 @@ static void check(const struct token_key *key, struct text token, bool may_be_go
 
     if (token_check(key, token, 1763689000, user)) {
         assert(may_be_good);
-        assert(name_check(text_of(user), "user", NULL) == 0);
+        assert(name_check(text_of(user), "user", nullptr) == 0);
     }
 }
 
@@ -22,8 +22,8 @@ static void check(const struct token_key *key, struct text token, bool may_be_go
 static size_t sign(const struct token_key *key, const uint8_t *data, size_t size, char *token, size_t room)
 {
     const uint8_t *cut = memchr(data, '\n', size);
-    size_t head = cut != NULL ? (size_t)(cut - data) : 0;
-    size_t claims = cut != NULL ? head + 1 : 0;
+    size_t head = cut != nullptr ? (size_t)(cut - data) : 0;
+    size_t claims = cut != nullptr ? head + 1 : 0;
     unsigned char signature[crypto_auth_hmacsha256_BYTES];
     crypto_auth_hmacsha256_state state;
     const int variant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static char token[3 * PART_MAX];
 
     if (key.length == 0) {
-        assert(token_key_from_text(&key, text_of("0123456789abcdef0123456789abcdef"), NULL) == 0);
+        assert(token_key_from_text(&key, text_of("0123456789abcdef0123456789abcdef"), nullptr) == 0);
     }
     check(&key, (struct text){(const char *)data, size}, false);
     if (size <= PART_MAX) {

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct text line = {(const char *)data, size};
     struct command command;
-    struct error error = {0};
+    struct error error = {};
 
     if (command_parse(line, &command, &error) != 0) {
         check_refusal(&error);
@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (command.verb == VERB_STORE && command.type != COMMAND_PRINT) {
         assert(lies_inside(line, command.key));
-        assert(message_check_key(command.key, NULL) == 0);
+        assert(message_check_key(command.key, nullptr) == 0);
     }
     if (command.verb == VERB_STORE && command.type == COMMAND_SET) {
         assert(command.value.length > 0 && lies_inside(line, command.value));

@@ -15,7 +15,7 @@
 static enum grpc_status read_in_pieces(struct grpc_reader *reader, const uint8_t *bytes, size_t length,
                                        size_t piece)
 {
-    struct error error = {0};
+    struct error error = {};
 
     grpc_reader_start(reader, LIMIT);
     for (size_t at = 0; at < length; at += piece) {
@@ -41,7 +41,7 @@ static void check_request(struct text text, enum command_type type)
 {
     static struct kv_request request;
     static struct json_object object;
-    struct error error = {0};
+    struct error error = {};
 
     if (kv_request_read(&request, type, &object, text, &error) != 0) {
         assert(error.code != ERROR_NONE && text_is_utf8(text_of(error.text)));

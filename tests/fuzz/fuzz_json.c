@@ -22,8 +22,8 @@ static void write_object(struct buffer *out, const struct json_object *object)
 
 static void compare_with_new_parser(const struct json_object *object, int code, struct text text)
 {
-    struct json_object fresh = {0};
-    struct error error = {0};
+    struct json_object fresh = {};
+    struct error error = {};
 
     assert(json_object_read(&fresh, text, &error) == code);
     assert(fresh.count == object->count);
@@ -42,7 +42,7 @@ static bool scanner_accepts(struct text text)
 
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name)) {
-        json_scan_skip(&scan, NULL);
+        json_scan_skip(&scan, nullptr);
     }
     return json_scan_end(&scan) && text_is_utf8(text);
 }
@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct json_object object;
     static struct buffer first;
     static struct buffer second;
-    struct error error = {0};
+    struct error error = {};
 
     struct text given = {(const char *)data, size};
     int code = json_object_read(&object, given, &error);

@@ -18,8 +18,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (log_make_plain(descriptor, "a file", &error) == 0) {
         struct log_source source = {.path = "a file", .descriptor = descriptor};
         struct log_sources sources = {.items = &source, .count = 1};
-        struct history history = {0};
-        struct history_runs runs = {0};
+        struct history history = {};
+        struct history_runs runs = {};
         struct judgement judgement;
         if (log_sources_read(&sources, &history, &error) == 0) {
             history_find_runs(&history, 1, &runs);

@@ -14,7 +14,7 @@ static void write_reports(struct report *report)
     static struct log_source nothing;
     struct error error;
 
-    if (nowhere == NULL) {
+    if (nowhere == nullptr) {
         nowhere = fopen("/dev/null", "we");
         nothing = (struct log_source){"a file", open("/dev/null", O_RDONLY | O_CLOEXEC)};
     }
@@ -22,14 +22,14 @@ static void write_reports(struct report *report)
     report_text(report, nowhere, true);
     document_print(nowhere, report_document(report));
     assert(report_shiviz(report, "/dev/null", &error) == 0);
-    report->sources = (struct log_sources){0};
+    report->sources = (struct log_sources){};
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct log_line_reader reader = {0};
+    struct log_line_reader reader = {};
     struct report report = {.history.takes_requests = size % 2 == 1}; /* covers both meanings of `request` */
-    struct line_place place = {0};
+    struct line_place place = {};
     struct text rest = {(const char *)data, size};
 
     while (rest.length > 0) {

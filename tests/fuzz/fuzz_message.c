@@ -8,8 +8,8 @@
 static void check_fields(const struct message *message)
 {
     assert(message->references == 1);
-    assert((message->key.bytes == NULL) == (message->command_type == COMMAND_PRINT));
-    assert(message->key.bytes == NULL || message_check_key(message->key, NULL) == 0);
+    assert((message->key.bytes == nullptr) == (message->command_type == COMMAND_PRINT));
+    assert(message->key.bytes == nullptr || message_check_key(message->key, nullptr) == 0);
     assert(message->sender_id.length > 0 && !text_has_control(message->sender_id));
     assert(message->value.length > 0 && is_printable(message->value));
     assert(message->seq >= MESSAGE_NO_SEQ);
@@ -27,11 +27,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct buffer first;
     static struct buffer second;
-    struct error error = {0};
+    struct error error = {};
 
     struct message *message =
         message_decode((struct text){(const char *)data, size}, MESSAGE_STREAM_MAX, &error);
-    if (message == NULL) {
+    if (message == nullptr) {
         check_refusal(&error);
         return 0;
     }
@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     /* Escapes may have made the message longer, so no limit applies. */
     struct message *again = message_decode(buffer_text(&first), SIZE_MAX, &error);
-    assert(again != NULL && is_same(message, again));
+    assert(again != nullptr && is_same(message, again));
     buffer_clear(&second);
     message_encode(again, &second);
     assert(text_equal(buffer_text(&first), buffer_text(&second)));

@@ -13,7 +13,7 @@ static void check_plain(struct text text, struct command_reader *reader)
 {
     struct paxos_operation operation;
     struct client_command command;
-    struct error error = {0};
+    struct error error = {};
     size_t length = command_json_read_plain(text, &operation, &command);
 
     if (length == 0) {
@@ -21,7 +21,7 @@ static void check_plain(struct text text, struct command_reader *reader)
     }
     assert(command_json_read(reader, (struct text){text.bytes, length}, &error) == 0);
     check_same(&command, &reader->command);
-    assert(operation.type == reader->operation.type && reader->operation.notify.bytes == NULL);
+    assert(operation.type == reader->operation.type && reader->operation.notify.bytes == nullptr);
     assert(text_equal(operation.resource, reader->operation.resource));
     assert(text_equal(operation.data, reader->operation.data));
     assert(text_equal(operation.client, reader->operation.client));
@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct command_reader reader, again;
     const struct text text = {(const char *)data, size};
     struct client_command other;
-    struct error error = {0};
+    struct error error = {};
 
     command_json_identify(text, &other);
     check_plain(text, &reader);

@@ -30,7 +30,7 @@ static void check_same(const struct paxos_message *a, const struct paxos_message
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct buffer out;
-    struct error error = {0};
+    struct error error = {};
 
     if (size == 0) {
         return 0;
@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int type = data[0] % (LEARN + 1);
     struct text input = {(const char *)data + 1, size - 1};
     struct paxos_message *message = read_one(type, input, &error);
-    if (message == NULL) {
+    if (message == nullptr) {
         assert(error.code != ERROR_NONE && error.text[0] != '\0');
         return 0;
     }
@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         message_json_write(&out, message);
     }
     struct paxos_message *again = read_one(type, buffer_text(&out), &error);
-    assert(again != NULL);
+    assert(again != nullptr);
     check_same(message, again, type != PAXOS_ACCEPTED);
     paxos_message_release(message);
     paxos_message_release(again);

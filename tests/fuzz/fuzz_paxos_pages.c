@@ -8,8 +8,8 @@ static struct buffer out;
 static void try_writes(bool with_data)
 {
     static struct writes writes, same;
-    struct resources resources = {0};
-    struct error error = {0};
+    struct resources resources = {};
+    struct error error = {};
 
     if (writes_read(&writes, &object, with_data, &error) != 0) {
         check_refusal(&error);
@@ -35,8 +35,8 @@ static void try_writes(bool with_data)
 static void try_reads(void)
 {
     static struct json_object item;
-    struct resources none = {0};
-    struct error error = {0};
+    struct resources none = {};
+    struct error error = {};
     int checked = reads_check(&object, &item, &error);
 
     buffer_clear(&out);
@@ -52,16 +52,16 @@ static void try_reads(void)
 
 static void try_snapshot(void)
 {
-    struct snapshot snapshot = {0};
-    struct snapshot same = {0};
-    struct error error = {0};
+    struct snapshot snapshot = {};
+    struct snapshot same = {};
+    struct error error = {};
 
     if (snapshot_take_page(&snapshot, &object, &error) != 0) {
         check_refusal(&error);
     } else if (snapshot.whole) {
         buffer_clear(&out);
         assert(snapshot_put_page(&out, 1, snapshot.instance, &snapshot.state, &snapshot.sessions,
-                                 &(struct json_object){0}, &error) == 0);
+                                 &(struct json_object){}, &error) == 0);
         assert(json_object_read(&again, buffer_text(&out), &error) == 0);
         assert(snapshot_take_page(&same, &again, &error) == 0);
         assert(same.sessions.noted == snapshot.sessions.noted || !same.whole);
@@ -73,7 +73,7 @@ static void try_snapshot(void)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct error error = {0};
+    struct error error = {};
 
     if (json_object_read(&object, (struct text){(const char *)data, size}, &error) == 0) {
         try_writes(true);

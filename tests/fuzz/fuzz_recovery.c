@@ -13,18 +13,17 @@ int amqp_link_publish(struct amqp_link *link, struct amqp_publish *publish, cons
     return error_set(error, ERROR_BROKER, "nothing is sent here");
 }
 
-void amqp_link_hurry(struct amqp_link *link)
+void amqp_link_hurry(struct amqp_link *)
 {
-    (void)link;
 }
 
 static void check_state(const struct recovery_note *note)
 {
-    struct kv_store first = {0};
-    struct kv_store second = {0};
-    struct buffer out = {0};
-    struct buffer again = {0};
-    struct error error = {0};
+    struct kv_store first = {};
+    struct kv_store second = {};
+    struct buffer out = {};
+    struct buffer again = {};
+    struct error error = {};
 
     assert(recent_is_list(note->recent));
     if (kv_store_restore(&first, note->snapshot, &error) == 0) {
@@ -56,7 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct recovery recovery = {.on_note = on_note};
     struct amqp_delivery delivery = {.body = {(const char *)data, size},
                                      .reply_to = text_of("node2_control")};
-    struct error error = {0};
+    struct error error = {};
 
     recovery.node = text_of("node1");
     if (recovery_receive(&recovery, &delivery, &error) != 0) {

@@ -5,7 +5,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct scene scene;
-    struct buffer mistakes = {0};
+    struct buffer mistakes = {};
 
     if (scene_parse(&scene, "a.scene", (struct text){(const char *)data, size}, &mistakes)) {
         assert(scene.card_count > 0 && scene.cues[0].verb == CUE_STEP);

@@ -18,11 +18,11 @@ static void read_lines(struct log_line_reader *reader, struct text rest)
 /* The first three lines of the input become a key, a sender and a value. */
 static void write_and_read(struct text input)
 {
-    struct log_screen screen = {0};
-    struct log_line_reader of_json = {0};
-    struct log_line_reader of_screen = {0};
-    struct buffer json = {0};
-    struct buffer line = {0};
+    struct log_screen screen = {};
+    struct log_line_reader of_json = {};
+    struct log_line_reader of_screen = {};
+    struct buffer json = {};
+    struct buffer line = {};
     struct log_record written;
     struct log_record read;
 
@@ -50,7 +50,7 @@ static void write_and_read(struct text input)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct text input = {(const char *)data, size};
-    struct log_line_reader reader = {0};
+    struct log_line_reader reader = {};
 
     read_lines(&reader, input);
     screen_lines_rewind(&reader.dialect.screen);

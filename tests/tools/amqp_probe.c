@@ -75,7 +75,7 @@ int getaddrinfo(const char *host, const char *port, const struct addrinfo *hints
     struct addrinfo *others;
 
     *(void **)&look_up = dlsym(RTLD_NEXT, "getaddrinfo");
-    if (getenv("SHOW_ATTEMPTS") != NULL && port != NULL && (hints->ai_flags & AI_NUMERICHOST) != 0) {
+    if (getenv("SHOW_ATTEMPTS") != nullptr && port != nullptr && (hints->ai_flags & AI_NUMERICHOST) != 0) {
         puts("attempt");
     }
     if (host[0] == '-' && (hints->ai_flags & AI_NUMERICHOST) != 0) {
@@ -89,7 +89,7 @@ int getaddrinfo(const char *host, const char *port, const struct addrinfo *hints
         host = "127.0.0.1";
     }
     int status = look_up(host, port, hints, found);
-    if (status == 0 && first_port != NULL) {
+    if (status == 0 && first_port != nullptr) {
         others = *found;
         status = look_up("127.0.0.1", first_port, hints, found);
         (*found)->ai_next = others;
@@ -141,7 +141,7 @@ static int publish_one(struct probe *probe, const char *reply_to, struct error *
 
 static void publish_more(struct probe *probe)
 {
-    while (probe->next < probe->end && publish_one(probe, "", NULL) == 0) {
+    while (probe->next < probe->end && publish_one(probe, "", nullptr) == 0) {
         /* Publishes until the link is full. */
     }
 }
@@ -164,11 +164,10 @@ static void flood(struct probe *probe)
 
 /* ---- the link's callbacks ---- */
 
-static void on_state(struct amqp_link *link, const struct amqp_connection_state *state)
+static void on_state(struct amqp_link *, const struct amqp_connection_state *state)
 {
-    (void)link;
     const char *name = state->connected ? "connected" : "disconnected";
-    const char *reason = state->reason != NULL ? state->reason : "-";
+    const char *reason = state->reason != nullptr ? state->reason : "-";
 
     printf("state %s made=%d %s %s\n", name, state->queue_made, state->broker, reason);
 }
@@ -186,7 +185,7 @@ static void count_delivery(struct probe *probe)
 static void print_delivery(const struct amqp_delivery *delivery)
 {
     const struct text queue = delivery->queue;
-    const struct text reply_to = delivery->reply_to.bytes != NULL ? delivery->reply_to : text_of("");
+    const struct text reply_to = delivery->reply_to.bytes != nullptr ? delivery->reply_to : text_of("");
     int shown = (int)MIN(delivery->body.length, 24);
 
     printf("%s %.*s size=%zu again=%d reply_to=%.*s body=%.*s\n", delivery->looked_at ? "look" : "got",
@@ -273,7 +272,7 @@ static void on_line(struct prompt *prompt, struct text line)
         flood(probe);
     } else if (sscanf(text, "reply %255s %255s %255s", exchange, key, queue) == 3) {
         set_target(probe, exchange, key, 1, 0);
-        publish_one(probe, queue, NULL);
+        publish_one(probe, queue, nullptr);
     } else if (text_is_one_of(line, "expendable reliable")) {
         probe->expendable = text_is(line, "expendable");
     } else if (strcmp(text, "hold") == 0) {
@@ -289,9 +288,8 @@ static void on_line(struct prompt *prompt, struct text line)
     }
 }
 
-static void on_refused(struct prompt *prompt, const struct error *error)
+static void on_refused(struct prompt *, const struct error *error)
 {
-    (void)prompt;
     printf("not understood: %s\n", error->text);
 }
 
@@ -300,16 +298,13 @@ static void on_end(struct prompt *prompt)
     leave(container_of(prompt, struct probe, prompt));
 }
 
-static void on_signal(struct runtime *runtime, const char *name)
+static void on_signal(struct runtime *runtime, const char *)
 {
-    (void)name;
     leave(container_of(runtime, struct probe, runtime));
 }
 
-static void on_tick(struct runtime *runtime, uint64_t now_ms)
+static void on_tick(struct runtime *, uint64_t)
 {
-    (void)runtime;
-    (void)now_ms;
 }
 
 /* ---- starting ---- */
@@ -330,7 +325,7 @@ static bool add_step(struct probe *probe, char *word)
             struct amqp_step step = kinds[i].step;
             char *colon = strchr(word + length, ':');
             step.name = word + length;
-            if (colon != NULL) {
+            if (colon != nullptr) {
                 *colon = '\0';
                 step.exchange = colon + 1;
             }
@@ -344,7 +339,7 @@ static bool add_step(struct probe *probe, char *word)
 static int open_all(struct probe *probe, struct error *error)
 {
     struct amqp_options options;
-    struct log_options log_options = {0};
+    struct log_options log_options = {};
     int code = amqp_options_read(&options, "amqp://127.0.0.1", error);
 
     if (code == 0) {
@@ -380,7 +375,7 @@ int main(int argc, char **argv)
         }
     }
 
-    setvbuf(stdout, NULL, _IOLBF, 1 << 16);
+    setvbuf(stdout, nullptr, _IOLBF, 1 << 16);
     probe.body = memory_new(BODY_MAX);
     memset(probe.body, '.', BODY_MAX);
     probe.runtime.on_signal = on_signal;

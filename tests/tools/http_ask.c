@@ -29,7 +29,7 @@ static bool in_call; /* http_client_call is running, and must not call back */
 static void on_done(struct http_call *call, const struct http_response *response)
 {
     struct numbered_call *numbered_call = container_of(call, struct numbered_call, call);
-    struct buffer out = {0};
+    struct buffer out = {};
     struct text body = response->body;
 
     if (body.length > SHOWN_MAX) {
@@ -53,22 +53,22 @@ static void on_done(struct http_call *call, const struct http_response *response
 static void start_call(char *line, uint64_t timeout_ms)
 {
     struct numbered_call *numbered_call = memory_new_zeroed(1, sizeof *numbered_call);
-    char *rest = NULL;
+    char *rest = nullptr;
     const char *method = strtok_r(line, " ", &rest);
-    const char *path = strtok_r(NULL, " ", &rest);
+    const char *path = strtok_r(nullptr, " ", &rest);
 
     numbered_call->number = ++call_count;
     numbered_call->call.on_done = on_done;
     open_count++;
     in_call = true;
-    struct text body = *rest != '\0' ? text_of(rest) : (struct text){0};
-    http_client_call(&client, &numbered_call->call, method, path != NULL ? path : "/", body, timeout_ms);
+    struct text body = *rest != '\0' ? text_of(rest) : (struct text){};
+    http_client_call(&client, &numbered_call->call, method, path != nullptr ? path : "/", body, timeout_ms);
     in_call = false;
 }
 
 static void on_slept(uv_timer_t *timer)
 {
-    uv_close((uv_handle_t *)timer, NULL);
+    uv_close((uv_handle_t *)timer, nullptr);
     uv_stop(loop);
 }
 
@@ -93,8 +93,8 @@ int main(int argc, char **argv)
 {
     static char line[LINE_MAX_LENGTH];
     struct error error;
-    size_t connections = argc > 2 ? strtoul(argv[2], NULL, 10) : 0;
-    uint64_t timeout_ms = argc > 3 ? strtoul(argv[3], NULL, 10) : 10000;
+    size_t connections = argc > 2 ? strtoul(argv[2], nullptr, 10) : 0;
+    uint64_t timeout_ms = argc > 3 ? strtoul(argv[3], nullptr, 10) : 10000;
 
     if (argc < 2) {
         fputs("http_ask: no target\n", stderr);
@@ -106,10 +106,10 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     }
 
-    while (fgets(line, sizeof line, stdin) != NULL) {
+    while (fgets(line, sizeof line, stdin) != nullptr) {
         line[strcspn(line, "\n")] = '\0';
         if (strncmp(line, "sleep ", 6) == 0) {
-            sleep_for(strtoul(line + 6, NULL, 10));
+            sleep_for(strtoul(line + 6, nullptr, 10));
         } else if (strcmp(line, "wait") == 0) {
             wait_for_calls();
         } else {

@@ -65,8 +65,8 @@ static void answer_big(struct http_exchange *exchange)
 
 static void describe(struct http_exchange *exchange, const struct http_request *request)
 {
-    struct buffer out = {0};
-    struct buffer path = {0};
+    struct buffer out = {};
+    struct buffer path = {};
 
     if (!http_decode(request->path, false, &path)) {
         http_fail(exchange, HTTP_BAD_REQUEST, "the path is not rightly encoded");
@@ -86,10 +86,9 @@ static void describe(struct http_exchange *exchange, const struct http_request *
     buffer_free(&path);
 }
 
-static void on_request(struct http_server *same, struct http_exchange *exchange,
+static void on_request(struct http_server *, struct http_exchange *exchange,
                        const struct http_request *request)
 {
-    (void)same;
     if (text_is(request->path, "/later")) {
         answer_later(exchange, LATER_MS);
     } else if (text_is(request->path, "/late")) {
@@ -112,11 +111,10 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
     *room = uv_buf_init(bytes, sizeof bytes);
 }
 
-static void on_input(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
+static void on_input(uv_stream_t *stream, ssize_t length, const uv_buf_t *)
 {
-    (void)bytes;
     if (length < 0) {
-        uv_close((uv_handle_t *)stream, NULL);
+        uv_close((uv_handle_t *)stream, nullptr);
         http_server_close(&server, GRACE_MS);
     }
 }
@@ -125,7 +123,7 @@ int main(void)
 {
     uv_loop_t *loop = uv_default_loop();
     struct log_options options;
-    struct log log = {0};
+    struct log log = {};
     struct error error;
 
     server.on_request = on_request;

@@ -94,9 +94,9 @@ int main(int argc, char **argv)
     if (argc < 6 || argc > 7) {
         return usage();
     }
-    long at_once = strtol(argv[5], NULL, 10);
-    load.to_start = load.to_end = strtol(argv[4], NULL, 10);
-    load.timeout_ms = argc > 6 ? strtoull(argv[6], NULL, 10) : TIMEOUT_MS;
+    long at_once = strtol(argv[5], nullptr, 10);
+    load.to_start = load.to_end = strtol(argv[4], nullptr, 10);
+    load.timeout_ms = argc > 6 ? strtoull(argv[6], nullptr, 10) : TIMEOUT_MS;
     if (load.to_start < 1 || at_once < 1) {
         return usage();
     }

@@ -78,11 +78,10 @@ static void on_delay_over(uv_timer_t *timer)
     uv_close((uv_handle_t *)timer, on_delayed_closed);
 }
 
-static void on_request(struct kv_service *service, struct grpc_call *call, struct message *message, bool wait)
+static void on_request(struct kv_service *service, struct grpc_call *call, struct message *message, bool)
 {
     struct single_node *node = container_of(service, struct single_node, service);
 
-    (void)wait;
     if (node->delay_ms == 0) {
         apply(node, call, message);
         return;
@@ -105,10 +104,8 @@ static void on_signal(struct runtime *runtime, const char *name)
     }
 }
 
-static void on_tick(struct runtime *runtime, uint64_t now_ms)
+static void on_tick(struct runtime *, uint64_t)
 {
-    (void)runtime;
-    (void)now_ms;
 }
 
 static int refuse_start(const struct error *error)
@@ -128,7 +125,7 @@ static int serve(struct single_node *node)
         log_open(&node->log, &log_options, &error) != 0) {
         return refuse_start(&error);
     }
-    node->refuses_once = (int)strtol(config_text("REPLY_FAIL", "0"), NULL, 10);
+    node->refuses_once = (int)strtol(config_text("REPLY_FAIL", "0"), nullptr, 10);
     node->runtime.on_signal = on_signal;
     node->runtime.on_tick = on_tick;
     node->service.on_request = on_request;

@@ -91,10 +91,8 @@ static void on_delivery(struct amqp_link *link, const struct amqp_delivery *deli
     }
 }
 
-static void on_tick(struct runtime *ticking, uint64_t now_ms)
+static void on_tick(struct runtime *, uint64_t)
 {
-    (void)ticking;
-    (void)now_ms;
     if (received == FIRST_HAS_ALL && confirmed == 3 && !first.closing) {
         amqp_link_close(&first);
         bool refuses = publish(&first, MESSAGE_D, exchange, "", "") == ERROR_FULL;
@@ -110,9 +108,8 @@ static void on_closed(struct amqp_link *link)
     runtime_close(&runtime);
 }
 
-static void on_signal(struct runtime *signalled, const char *name)
+static void on_signal(struct runtime *, const char *name)
 {
-    (void)signalled;
     puts(name);
     exit(EXIT_FAILURE);
 }

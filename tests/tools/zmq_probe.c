@@ -38,7 +38,7 @@ static uint64_t received, malformed, accepted, refused, unreachable; /* messages
 
 static void print_message(const struct text *frames, size_t count)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     buffer_add_string(&out, "{\"frames\":[");
     for (size_t i = 0; i < count; i++) {
@@ -57,7 +57,7 @@ static void print_message(const struct text *frames, size_t count)
 
 static int send_counted(const struct text *frames, size_t count)
 {
-    int code = zmq_socket_send(&probe, frames, count, NULL);
+    int code = zmq_socket_send(&probe, frames, count, nullptr);
 
     accepted += code == 0;
     refused += code == ERROR_FULL;
@@ -65,17 +65,13 @@ static int send_counted(const struct text *frames, size_t count)
     return code;
 }
 
-static void on_malformed(struct zmq_socket *socket, const struct text *frames, size_t count)
+static void on_malformed(struct zmq_socket *, const struct text *, size_t)
 {
-    (void)socket;
-    (void)frames;
-    (void)count;
     malformed++;
 }
 
-static void on_message(struct zmq_socket *socket, const struct text *frames, size_t count)
+static void on_message(struct zmq_socket *, const struct text *frames, size_t count)
 {
-    (void)socket;
     received++;
     if (!quiet) {
         print_message(frames, count);
@@ -85,9 +81,8 @@ static void on_message(struct zmq_socket *socket, const struct text *frames, siz
     }
 }
 
-static void on_closed(struct zmq_socket *socket)
+static void on_closed(struct zmq_socket *)
 {
-    (void)socket;
     puts("{\"closed\":true}");
     fflush(stdout);
 }
@@ -98,10 +93,10 @@ static void send_words(char *words)
 {
     struct text frames[ZMQ_FRAMES_MAX];
     size_t count = 0;
-    char *rest = NULL;
+    char *rest = nullptr;
 
-    for (char *word = strtok_r(words, " ", &rest); word != NULL && count < ZMQ_FRAMES_MAX;
-         word = strtok_r(NULL, " ", &rest)) {
+    for (char *word = strtok_r(words, " ", &rest); word != nullptr && count < ZMQ_FRAMES_MAX;
+         word = strtok_r(nullptr, " ", &rest)) {
         frames[count++] = text_of(strcmp(word, "-") == 0 ? "" : word);
     }
     int code = count > 0 ? send_counted(frames, count) : ERROR_COMMAND;
@@ -147,13 +142,13 @@ static void report_error(int code, const struct error *error)
 {
     if (code != 0) {
         printf("{\"error\":\"%s\",\"text\":\"", error_name(code));
-        printf("%s\"}\n", strchr(error->text, '"') == NULL ? error->text : "");
+        printf("%s\"}\n", strchr(error->text, '"') == nullptr ? error->text : "");
     }
 }
 
 static void run_command(char *command)
 {
-    struct error error = {0};
+    struct error error = {};
     char *rest = command + strcspn(command, " ");
 
     if (*rest != '\0') {
@@ -181,12 +176,10 @@ static void run_command(char *command)
 
 /* ---- reading standard input ---- */
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *room)
+static void on_alloc(uv_handle_t *, size_t, uv_buf_t *room)
 {
     static char bytes[65536];
 
-    (void)handle;
-    (void)suggested;
     *room = uv_buf_init(bytes, sizeof bytes);
 }
 
@@ -202,7 +195,7 @@ static void on_input(uv_stream_t *stream, ssize_t length, const uv_buf_t *bytes)
         buffer_clear(&line);
     }
     if (length < 0) {
-        uv_close((uv_handle_t *)stream, NULL);
+        uv_close((uv_handle_t *)stream, nullptr);
         zmq_socket_close(&probe);
     }
 }
@@ -271,7 +264,7 @@ static int open_probe(int argc, char **argv, struct error *error)
 
 int main(int argc, char **argv)
 {
-    struct error error = {0};
+    struct error error = {};
 
     if (argc < 4) {
         fputs("zmq_probe TYPE bind|connect ENDPOINT [NAME=NUMBER]...\n", stderr);

@@ -23,7 +23,7 @@ static inline int setup(void **state)
 {
     static struct fixture f;
 
-    f = (struct fixture){0};
+    f = (struct fixture){};
     *state = &f;
     return 0;
 }
@@ -48,7 +48,7 @@ static inline void encode(struct buffer *out, const struct chat_message *message
                           enum chat_direction direction, enum chat_encoding encoding)
 {
     buffer_clear(out);
-    assert_int_equal(chat_message_encode(message, direction, encoding, CHAT_MESSAGE_MAX, out, NULL), 0);
+    assert_int_equal(chat_message_encode(message, direction, encoding, CHAT_MESSAGE_MAX, out, nullptr), 0);
 }
 
 static inline void pack_string(msgpack_packer *packer, const char *string)

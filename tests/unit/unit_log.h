@@ -21,10 +21,10 @@ struct unit_log {
 /* Opens the log. It overwrites `options.screen`. */
 static inline void unit_log_open(struct unit_log *unit, struct log_options options)
 {
-    struct error error = {0};
+    struct error error = {};
 
     unit->screen = tmpfile();
-    unit->shown = NULL;
+    unit->shown = nullptr;
     assert_non_null(unit->screen);
     options.screen = fileno(unit->screen);
     assert_int_equal(log_open(&unit->log, &options, &error), 0);

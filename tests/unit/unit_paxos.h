@@ -30,7 +30,7 @@ static inline bool value_equal(const struct value *a, const struct value *b)
     if (a == b) {
         return true;
     }
-    if (a == NULL || b == NULL || a->count != b->count) {
+    if (a == nullptr || b == nullptr || a->count != b->count) {
         return false;
     }
     for (size_t i = 0; i < a->count; i++) {

@@ -113,7 +113,7 @@ static inline int submit(struct fixture *f, unsigned request)
     snprintf(id, sizeof id, "%08x-0000-4000-8000-000000000000", request);
     struct change *change =
         change_new(&(struct change){.type = CHANGE_LOGIN, .user = TEXT("ana"), .request_id = text_of(id)});
-    int code = replication_submit(&f->replication, change, &f->out, NULL);
+    int code = replication_submit(&f->replication, change, &f->out, nullptr);
     change_unref(change);
     return code;
 }

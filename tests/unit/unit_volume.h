@@ -24,7 +24,7 @@ struct fixture {
 
 static inline void open_lock(struct fixture *f, unsigned self)
 {
-    assert_int_equal(lock_file_open(&f->files[self], f->folder, NULL, &f->members, self, &f->error), 0);
+    assert_int_equal(lock_file_open(&f->files[self], f->folder, nullptr, &f->members, self, &f->error), 0);
 }
 
 static inline int setup(void **state)

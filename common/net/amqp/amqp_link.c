@@ -27,11 +27,11 @@ struct amqp_broker {
     struct amqp_client *client;
     const struct amqp_url *url;
 
-    struct target_lookup *lookup; /* NULL unless one is running */
+    struct target_lookup *lookup; /* nullptr unless one is running */
     uint64_t lookup_at_ms;        /* when the look-up started */
     unsigned waited_ms;           /* how long the link has waited for the look-up */
     struct addrinfo *addresses;   /* owned, until a session takes them */
-    const char *unresolved;       /* the reason why the look-up failed, or NULL */
+    const char *unresolved;       /* the reason why the look-up failed, or nullptr */
 
     char failure[320]; /* the last failure that the link has reported */
     uint64_t failure_at_ms;
@@ -93,14 +93,14 @@ struct amqp_client {
 
 int amqp_options_read(struct amqp_options *options, const char *default_urls, struct error *error)
 {
-    static const char *const answers[] = {"yes", "no", NULL};
-    static const char *const types[] = {"classic", "quorum", NULL};
+    static const char *const answers[] = {"yes", "no", nullptr};
+    static const char *const types[] = {"classic", "quorum", nullptr};
     struct amqp_url_list list;
     int answer, type;
     int64_t window, prefetch, heartbeat;
 
     *options = (struct amqp_options){.urls = config_text("AMQP_URL", default_urls),
-                                     .ca_file = config_text("AMQP_CA_FILE", NULL)};
+                                     .ca_file = config_text("AMQP_CA_FILE", nullptr)};
     if (amqp_url_list_read(&list, options->urls, error) != 0) {
         return error->code;
     }
@@ -122,7 +122,7 @@ int amqp_options_read(struct amqp_options *options, const char *default_urls, st
             error, ERROR_CONFIG,
             "AMQP_DURABLE is \"no\" and AMQP_QUEUE_TYPE is \"quorum\": a quorum queue is always durable");
     }
-    if (options->ca_file != NULL && access(options->ca_file, R_OK) != 0) {
+    if (options->ca_file != nullptr && access(options->ca_file, R_OK) != 0) {
         return error_set_errno(
             error, ERROR_CONFIG, errno,
             "AMQP_CA_FILE is \"%.100s\": it must be a PEM file of trusted certificate authorities",
@@ -136,7 +136,7 @@ int amqp_options_read(struct amqp_options *options, const char *default_urls, st
 struct link_event {
     enum log_level level;
     const char *name;
-    const char *broker, *message; /* may be NULL */
+    const char *broker, *message; /* may be nullptr */
     bool is_repeat, knows_silence;
     int64_t silent_ms;
 };
@@ -147,10 +147,10 @@ static void log_link_event(struct amqp_link *link, const struct link_event *even
         return;
     }
     log_string(link->log, "link", link->name);
-    if (event->broker != NULL) {
+    if (event->broker != nullptr) {
         log_string(link->log, "broker", event->broker);
     }
-    if (event->message != NULL) {
+    if (event->message != nullptr) {
         log_string(link->log, "message", event->message);
     }
     if (link->closing) {
@@ -190,7 +190,7 @@ static bool is_loopback(const char *address)
     return strncmp(address, "127.", strlen("127.")) == 0 || strcmp(address, "::1") == 0;
 }
 
-/* `reason` is NULL after a connect. */
+/* `reason` is nullptr after a connect. */
 static void report_state(struct amqp_client *client, const char *reason)
 {
     struct amqp_link *link = client->link;
@@ -206,14 +206,14 @@ static void report_state(struct amqp_client *client, const char *reason)
     if (link->connected && own_address_toward(client->broker->url->host, host) && !is_loopback(host)) {
         state.own_host = host;
     }
-    if (link->on_state != NULL && !link->closing) {
+    if (link->on_state != nullptr && !link->closing) {
         link->on_state(link, &state);
     }
 }
 
 static void on_note(struct amqp_setup *setup, const char *message)
 {
-    log_connect(container_of(setup, struct amqp_client, setup)->link, LOG_INFO, NULL, message);
+    log_connect(container_of(setup, struct amqp_client, setup)->link, LOG_INFO, nullptr, message);
 }
 
 /* ---- publishing ---- */
@@ -285,7 +285,7 @@ static void send_job(struct amqp_client *client, amqp_channel_t channel, const s
 static void open_lane(struct amqp_client *client, struct amqp_lane *lane)
 {
     lane->state = LANE_OPEN;
-    amqp_session_send(&client->session, lane->channel, AMQP_CHANNEL_OPEN_METHOD, &(amqp_channel_open_t){0});
+    amqp_session_send(&client->session, lane->channel, AMQP_CHANNEL_OPEN_METHOD, &(amqp_channel_open_t){});
     amqp_session_send(&client->session, lane->channel, AMQP_CONFIRM_SELECT_METHOD,
                       &(amqp_confirm_select_t){.nowait = true});
 }
@@ -295,7 +295,8 @@ static void fill_batch(struct amqp_client *client, struct amqp_lane *lane)
 {
     const struct amqp_job *job;
 
-    while (client->session.output.length < BATCH_BYTES && (job = amqp_window_send(&lane->window)) != NULL) {
+    while (client->session.output.length < BATCH_BYTES &&
+           (job = amqp_window_send(&lane->window)) != nullptr) {
         if (lane->state == LANE_CLOSED) {
             open_lane(client, lane);
         }
@@ -337,7 +338,7 @@ static void on_close_due(uv_timer_t *timer);
 
 static void finish_jobs(struct amqp_client *client, struct amqp_lane *lane)
 {
-    while (lane->window.done != NULL) {
+    while (lane->window.done != nullptr) {
         struct amqp_job *job = lane->window.done;
         DL_DELETE(lane->window.done, job);
         lane->pending--;
@@ -372,20 +373,20 @@ static int take_confirm(struct amqp_client *client, struct amqp_lane *lane, uint
     return 0;
 }
 
-/* `blocked` is NULL for connection.unblocked. */
+/* `blocked` is nullptr for connection.unblocked. */
 static int take_block(struct amqp_client *client, const amqp_connection_blocked_t *blocked)
 {
     char message[320];
 
-    client->blocked = blocked != NULL;
+    client->blocked = blocked != nullptr;
     amqp_session_limit_writes(&client->session, !client->blocked);
-    if (blocked != NULL) {
+    if (blocked != nullptr) {
         snprintf(message, sizeof message, N_("the broker takes no publishes for now: %.*s"),
                  (int)blocked->reason.len, (const char *)blocked->reason.bytes);
         text_make_printable(message);
-        log_connect(client->link, LOG_WARNING, NULL, message);
+        log_connect(client->link, LOG_WARNING, nullptr, message);
     } else {
-        log_connect(client->link, LOG_INFO, NULL, N_("the broker takes publishes again"));
+        log_connect(client->link, LOG_INFO, nullptr, N_("the broker takes publishes again"));
     }
     return 0;
 }
@@ -434,7 +435,7 @@ static int check_confirms(struct amqp_client *client, unsigned elapsed_ms)
     if (amqp_window_wait(&expendable->window, elapsed_ms) > limit_ms) {
         report_overdue(&error, expendable->window.sent, limit_ms);
         error_because(&error, "only messages that may be lost are affected");
-        log_connect(client->link, LOG_WARNING, NULL, error.text);
+        log_connect(client->link, LOG_WARNING, nullptr, error.text);
         abandon_lane(client, expendable);
     }
     return 0;
@@ -538,7 +539,7 @@ static void deliver(struct amqp_client *client)
                 "a message of %zu bytes in queue %.100s: at most %d are read", (size_t)content->body_size,
                 delivery->queue.bytes, BODY_MAX);
         amqp_link_ack(link, delivery->connection, delivery->tag);
-    } else if (link->on_delivery != NULL) {
+    } else if (link->on_delivery != nullptr) {
         delivery->reply_to.bytes = content->bytes.bytes;
         delivery->body = (struct text){content->bytes.bytes + delivery->reply_to.length, content->body_size};
         link->on_delivery(link, delivery);
@@ -603,7 +604,7 @@ static int take_method(struct amqp_client *client, struct amqp_lane *lane, amqp_
     case AMQP_CONNECTION_BLOCKED_METHOD:
         return take_block(client, method->decoded);
     case AMQP_CONNECTION_UNBLOCKED_METHOD:
-        return take_block(client, NULL);
+        return take_block(client, nullptr);
     case AMQP_BASIC_CANCEL_METHOD:
         return error_set(&session->error, ERROR_BROKER,
                          "the broker stopped the consumer: the queue was deleted or moved");
@@ -707,7 +708,7 @@ static void disconnect(struct amqp_client *client, const char *reason)
     client->broker->failure[0] = '\0';
     for (struct amqp_lane *lane = client->lanes; lane < client->lanes + LANE_COUNT; lane++) {
         lane->state = LANE_CLOSED;
-        has_unconfirmed |= lane->window.sent != NULL || lane->window.waiting != NULL;
+        has_unconfirmed |= lane->window.sent != nullptr || lane->window.waiting != nullptr;
         amqp_window_rewind(&lane->window, lane->blamed && !link->forget);
         /* The caller recognises a message that the broker has refused by `connected`, which is still set. */
         finish_jobs(client, lane);
@@ -740,7 +741,7 @@ static void on_lost(struct amqp_session *session)
         report_failure(client, session->error.text);
     }
     session->is_refused = false;
-    client->setup.held_lock = NULL;
+    client->setup.held_lock = nullptr;
     client->setup.is_queue_taken = false;
 }
 
@@ -801,8 +802,8 @@ static void on_ready(struct amqp_setup *setup)
     client->lanes[LANE_MAIN].state = LANE_OPEN;
     client->lanes[LANE_EXPENDABLE].channel = amqp_setup_free_channel(setup);
     uv_timer_start(&client->tick, on_tick, SERVING_TICK_MS, SERVING_TICK_MS);
-    log_connect(client->link, LOG_INFO, client->broker->url->broker, NULL);
-    report_state(client, NULL);
+    log_connect(client->link, LOG_INFO, client->broker->url->broker, nullptr);
+    report_state(client, nullptr);
     setup->queue_made = false;
 }
 
@@ -817,13 +818,13 @@ static void open_session(struct amqp_client *client)
     struct amqp_broker *broker = client->broker;
     int code;
 
-    if (broker->addresses != NULL) {
+    if (broker->addresses != nullptr) {
         code = amqp_session_open(&client->session, broker->url, broker->addresses);
     } else {
         code = report_unresolved(client, broker->unresolved);
     }
-    broker->addresses = NULL;
-    broker->unresolved = NULL;
+    broker->addresses = nullptr;
+    broker->unresolved = nullptr;
     client->phase = LINK_CONNECTING;
     client->blocked = false;
     client->lanes[LANE_MAIN].blamed = client->lanes[LANE_EXPENDABLE].blamed = false;
@@ -839,9 +840,9 @@ static void on_resolved(void *owner, struct addrinfo *addresses, const char *fai
 {
     struct amqp_broker *broker = owner;
 
-    broker->lookup = NULL;
+    broker->lookup = nullptr;
     broker->addresses = addresses;
-    if (failure != NULL) {
+    if (failure != nullptr) {
         bool unknown = strcmp(failure, uv_strerror(UV_EAI_NONAME)) == 0;
         broker->unresolved = unknown ? N_("no such name") : N_("the name service does not answer");
     }
@@ -854,9 +855,9 @@ static void drop_lookup(struct amqp_broker *broker)
 {
     target_lookup_cancel(broker->lookup);
     uv_freeaddrinfo(broker->addresses);
-    broker->lookup = NULL;
-    broker->addresses = NULL;
-    broker->unresolved = NULL;
+    broker->lookup = nullptr;
+    broker->addresses = nullptr;
+    broker->unresolved = nullptr;
 }
 
 static void try_broker(struct amqp_client *client, struct amqp_broker *broker)
@@ -870,9 +871,9 @@ static void try_broker(struct amqp_client *client, struct amqp_broker *broker)
     if (uv_now(loop) > broker->lookup_at_ms + LOOKUP_VALID_MS) {
         drop_lookup(broker);
     }
-    if (broker->addresses != NULL || broker->unresolved != NULL) {
+    if (broker->addresses != nullptr || broker->unresolved != nullptr) {
         open_session(client);
-    } else if (broker->lookup == NULL) {
+    } else if (broker->lookup == nullptr) {
         snprintf(target.host, sizeof target.host, "%s", broker->url->host);
         broker->lookup = target_resolve(&target, loop, on_resolved, broker);
         broker->lookup_at_ms = uv_now(loop);
@@ -905,8 +906,8 @@ static void on_handles_closed(struct closing *handles)
     free(client->setup.steps);
     free(client->setup.locks);
     free(client);
-    link->client = NULL;
-    if (link->on_closed != NULL) {
+    link->client = nullptr;
+    if (link->on_closed != nullptr) {
         link->on_closed(link);
     }
 }
@@ -958,7 +959,7 @@ static int check_names(const struct amqp_step *steps, size_t count, struct error
 {
     for (size_t i = 0; i < count; i++) {
         if (strlen(steps[i].name) > AMQP_NAME_MAX ||
-            (steps[i].exchange != NULL && strlen(steps[i].exchange) > AMQP_NAME_MAX)) {
+            (steps[i].exchange != nullptr && strlen(steps[i].exchange) > AMQP_NAME_MAX)) {
             return error_set(error, ERROR_CONFIG, "the name \"%.60s...\" is longer than %d bytes",
                              steps[i].name, AMQP_NAME_MAX);
         }

@@ -17,7 +17,6 @@
 #include "common/base/text.h"
 #include "common/log.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
@@ -43,7 +42,8 @@ struct amqp_step {
     const char *name, *exchange; /* not owned; they live as long as the link */
     unsigned max_length;         /* AMQP_QUEUE: drop the oldest messages beyond this; 0: no limit */
     bool is_temporary;           /* AMQP_QUEUE: the queue is empty at each connect */
-    const char *conflict; /* AMQP_LOCK: the message to log while another connection holds it; may be NULL */
+    const char
+        *conflict; /* AMQP_LOCK: the message to log while another connection holds it; may be nullptr */
 };
 
 struct amqp_options {
@@ -54,7 +54,7 @@ struct amqp_options {
     unsigned window;     /* AMQP_WINDOW: limit of unconfirmed publishes */
     unsigned prefetch;   /* AMQP_PREFETCH: limit of unacknowledged deliveries */
     unsigned heartbeat;  /* AMQP_HEARTBEAT: seconds */
-    const char *ca_file; /* AMQP_CA_FILE, or NULL for the system's authorities; not owned */
+    const char *ca_file; /* AMQP_CA_FILE, or nullptr for the system's authorities; not owned */
 };
 
 #define AMQP_NAME_MAX          255   /* bytes; the protocol's limit */
@@ -84,11 +84,11 @@ struct amqp_connection_state {
     bool connected;
     bool queue_made;    /* this link created a lasting queue that it consumes: earlier messages are missing */
     const char *broker; /* host:port; valid during the call, as is `reason` */
-    const char *reason; /* NULL if connected */
+    const char *reason; /* nullptr if connected */
     bool is_refused;    /* no process listens at the broker's address */
     bool is_queue_taken;   /* another connection consumes the queue of an AMQP_CONSUME */
-    const char *held_lock; /* the name of an AMQP_LOCK that another connection holds, or NULL */
-    /* This machine's address in the broker's network. NULL unless the URL has a numeric address beyond
+    const char *held_lock; /* the name of an AMQP_LOCK that another connection holds, or nullptr */
+    /* This machine's address in the broker's network. nullptr unless the URL has a numeric address beyond
      * loopback. */
     const char *own_host;
 };
@@ -103,9 +103,9 @@ struct amqp_link {
      * republished. That happens after `connected` is cleared and before on_state. */
     bool forget;
 
-    void (*on_state)(struct amqp_link *, const struct amqp_connection_state *); /* may be NULL */
-    void (*on_delivery)(struct amqp_link *, const struct amqp_delivery *);      /* may be NULL */
-    void (*on_closed)(struct amqp_link *); /* after amqp_link_close; may be NULL */
+    void (*on_state)(struct amqp_link *, const struct amqp_connection_state *); /* may be nullptr */
+    void (*on_delivery)(struct amqp_link *, const struct amqp_delivery *);      /* may be nullptr */
+    void (*on_closed)(struct amqp_link *); /* after amqp_link_close; may be nullptr */
 };
 
 /* Reads the AMQP_* variables. `default_urls` is the default of AMQP_URL. ERROR_CONFIG. */

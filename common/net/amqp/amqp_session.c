@@ -101,7 +101,7 @@ static int report_tls_failure(struct amqp_session *session, const char *what)
                          "TLS refused: the broker requires a client certificate, and Ordem sends none (%s)",
                          reason);
     }
-    const char *cause = reason != NULL ? reason : N_("the connection was closed");
+    const char *cause = reason != nullptr ? reason : N_("the connection was closed");
     return error_set(&session->error, ERROR_BROKER, "%s: %s", what, cause);
 }
 
@@ -146,10 +146,10 @@ static void on_poll_closed(uv_handle_t *poll)
 
 static void close_socket(struct amqp_session *session)
 {
-    if (session->poll != NULL) {
+    if (session->poll != nullptr) {
         uv_close((uv_handle_t *)session->poll, on_poll_closed);
         close(session->socket);
-        session->poll = NULL;
+        session->poll = nullptr;
         session->events = 0;
     }
 }
@@ -161,7 +161,7 @@ static ssize_t count_bytes(struct amqp_session *session, ssize_t result)
     if (result > 0) {
         return result;
     }
-    if (session->tls == NULL) {
+    if (session->tls == nullptr) {
         return result < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : -1;
     }
     int reason = SSL_get_error(session->tls, (int)result);
@@ -176,7 +176,7 @@ static ssize_t count_bytes(struct amqp_session *session, ssize_t result)
 
 static ssize_t read_some(struct amqp_session *session, char *bytes, size_t length)
 {
-    if (session->tls != NULL) {
+    if (session->tls != nullptr) {
         return count_bytes(session, SSL_read(session->tls, bytes, (int)length));
     }
     return count_bytes(session, recv(session->socket, bytes, length, 0));
@@ -187,7 +187,7 @@ static ssize_t write_some(struct amqp_session *session)
     const char *bytes = session->output.bytes + session->written;
     size_t length = session->output.length - session->written;
 
-    if (session->tls != NULL) {
+    if (session->tls != nullptr) {
         return count_bytes(session, SSL_write(session->tls, bytes, (int)length));
     }
     return count_bytes(session, send(session->socket, bytes, length, MSG_NOSIGNAL));
@@ -333,7 +333,7 @@ static int answer_start(struct amqp_session *session, const amqp_connection_star
         return report_break(session, AMQP_STATUS_INCOMPATIBLE_AMQP_VERSION);
     }
     if (start->mechanisms.len == 0 ||
-        memmem(start->mechanisms.bytes, start->mechanisms.len, "PLAIN", 5) == NULL) {
+        memmem(start->mechanisms.bytes, start->mechanisms.len, "PLAIN", 5) == nullptr) {
         return amqp_reason_status(&session->error, "login", AMQP_STATUS_BROKER_UNSUPPORTED_SASL_METHOD);
     }
     amqp_session_send(session, 0, AMQP_CONNECTION_START_OK_METHOD, &answer);
@@ -399,7 +399,7 @@ static int take_frame(struct amqp_session *session, const amqp_frame_t *frame)
         return take_login_method(session, id, &frame->payload.method);
     }
     if (id == AMQP_CONNECTION_CLOSE_METHOD) {
-        amqp_session_send(session, 0, AMQP_CONNECTION_CLOSE_OK_METHOD, &(amqp_connection_close_ok_t){0});
+        amqp_session_send(session, 0, AMQP_CONNECTION_CLOSE_OK_METHOD, &(amqp_connection_close_ok_t){});
         (void)amqp_session_flush(session);
         return amqp_session_refused(session, N_("the broker closed the connection"), &frame->payload.method);
     }
@@ -498,7 +498,7 @@ static int shake_hands(struct amqp_session *session)
 /* Makes the handshake fail unless the broker has a trusted certificate for `host`. */
 static bool require_certificate(SSL *tls, const char *host)
 {
-    SSL_set_verify(tls, SSL_VERIFY_PEER, NULL);
+    SSL_set_verify(tls, SSL_VERIFY_PEER, nullptr);
     if (is_address(host)) {
         return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls), host) == 1;
     }
@@ -509,17 +509,17 @@ int amqp_session_load_authorities(struct amqp_session *session)
 {
     const char *ca_file = session->options->ca_file;
 
-    if (session->tls_context != NULL) {
+    if (session->tls_context != nullptr) {
         return 0;
     }
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-    if (context == NULL) {
+    if (context == nullptr) {
         return error_set(&session->error, ERROR_BROKER, "OpenSSL could not be set up");
     }
-    if (ca_file == NULL) {
+    if (ca_file == nullptr) {
         (void)SSL_CTX_set_default_verify_paths(context); /* without any, the handshake fails */
     }
-    bool is_invalid = ca_file != NULL && SSL_CTX_load_verify_locations(context, ca_file, NULL) != 1;
+    bool is_invalid = ca_file != nullptr && SSL_CTX_load_verify_locations(context, ca_file, nullptr) != 1;
     ERR_clear_error();
     if (is_invalid) {
         SSL_CTX_free(context);
@@ -536,7 +536,7 @@ static int start_tls(struct amqp_session *session)
         return ERROR_BROKER;
     }
     session->tls = SSL_new(session->tls_context);
-    if (session->tls == NULL || SSL_set_fd(session->tls, session->socket) != 1 ||
+    if (session->tls == nullptr || SSL_set_fd(session->tls, session->socket) != 1 ||
         SSL_set_min_proto_version(session->tls, TLS1_2_VERSION) != 1 ||
         !require_certificate(session->tls, session->url->host)) {
         return error_set(&session->error, ERROR_BROKER, "OpenSSL could not be set up");
@@ -550,12 +550,12 @@ static int start_tls(struct amqp_session *session)
 /* Sends close_notify if the socket has room for it, and does not wait for the broker's. */
 static void end_tls(struct amqp_session *session)
 {
-    if (session->tls != NULL && SSL_is_init_finished(session->tls) && session->tls_failure == 0) {
+    if (session->tls != nullptr && SSL_is_init_finished(session->tls) && session->tls_failure == 0) {
         (void)SSL_shutdown(session->tls);
         ERR_clear_error();
     }
     SSL_free(session->tls);
-    session->tls = NULL;
+    session->tls = nullptr;
     session->tls_failure = 0;
 }
 
@@ -578,7 +578,7 @@ static int dial(struct amqp_session *session, const struct addrinfo *address)
     }
     if (reason != 0) {
         free(session->poll);
-        session->poll = NULL;
+        session->poll = nullptr;
         close(session->socket);
         return reason;
     }
@@ -592,7 +592,7 @@ static int dial(struct amqp_session *session, const struct addrinfo *address)
 static int dial_next(struct amqp_session *session, int reason)
 {
     close_socket(session);
-    while (reason != 0 && session->next_address != NULL) {
+    while (reason != 0 && session->next_address != nullptr) {
         reason = dial(session, session->next_address);
         session->next_address = session->next_address->ai_next;
     }
@@ -676,7 +676,7 @@ int amqp_session_tick(struct amqp_session *session, unsigned elapsed_ms)
     if (session->beat_ms >= session->heartbeat_ms / 2) {
         session->beat_ms = 0;
         begin_frame(&session->output, AMQP_FRAME_HEARTBEAT, 0, 0);
-        end_frame(&session->output, NULL, 0);
+        end_frame(&session->output, nullptr, 0);
     }
     return 0;
 }
@@ -690,7 +690,7 @@ int amqp_session_open(struct amqp_session *session, const struct amqp_url *url, 
     session->url = url;
     session->addresses = session->next_address = addresses;
     session->decoder = amqp_new_connection();
-    if (session->decoder == NULL) {
+    if (session->decoder == nullptr) {
         return error_set(&session->error, ERROR_BROKER, "rabbitmq-c is out of memory");
     }
     return dial_next(session, EDESTADDRREQ);
@@ -701,9 +701,9 @@ void amqp_session_close(struct amqp_session *session)
     end_tls(session);
     close_socket(session);
     uv_freeaddrinfo(session->addresses);
-    session->addresses = NULL;
+    session->addresses = nullptr;
     (void)amqp_destroy_connection(session->decoder);
-    session->decoder = NULL;
+    session->decoder = nullptr;
     buffer_free(&session->output);
     session->written = 0;
     session->request[0] = '\0';
@@ -712,5 +712,5 @@ void amqp_session_close(struct amqp_session *session)
 void amqp_session_free(struct amqp_session *session)
 {
     SSL_CTX_free(session->tls_context);
-    session->tls_context = NULL;
+    session->tls_context = nullptr;
 }

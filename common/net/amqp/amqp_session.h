@@ -61,7 +61,7 @@ struct amqp_session {
     const struct amqp_url *url;
     struct addrinfo *addresses, *next_address; /* owned */
     int socket;
-    uv_poll_t *poll;                /* owned; NULL without a socket */
+    uv_poll_t *poll;                /* owned; nullptr without a socket */
     int events;                     /* the events that `poll` watches */
     struct ssl_ctx_st *tls_context; /* the trusted authorities, for all connections; owned */
     struct ssl_st *tls;

@@ -30,10 +30,10 @@ struct amqp_job *amqp_window_send(struct amqp_window *window)
 {
     struct amqp_job *job = window->waiting;
     uint64_t limit = window->suspects > 0 ? 1 : window->size;
-    bool is_full = window->sent != NULL && window->last_tag + 1 - window->sent->tag >= limit;
+    bool is_full = window->sent != nullptr && window->last_tag + 1 - window->sent->tag >= limit;
 
-    if (job == NULL || is_full) {
-        return NULL;
+    if (job == nullptr || is_full) {
+        return nullptr;
     }
     job->tag = ++window->last_tag;
     job->waited_ms = 0;
@@ -57,7 +57,7 @@ void amqp_window_confirm(struct amqp_window *window, uint64_t tag, bool multiple
     uint64_t last = multiple && tag == 0 ? UINT64_MAX : tag; /* with `multiple`, tag 0 means all */
     struct amqp_job *next;
 
-    for (struct amqp_job *job = window->sent; job != NULL && job->tag <= last; job = next) {
+    for (struct amqp_job *job = window->sent; job != nullptr && job->tag <= last; job = next) {
         next = job->next;
         if (multiple || job->tag == tag) {
             complete(window, &window->sent, job, code);
@@ -67,7 +67,7 @@ void amqp_window_confirm(struct amqp_window *window, uint64_t tag, bool multiple
 
 unsigned amqp_window_wait(struct amqp_window *window, unsigned elapsed_ms)
 {
-    if (window->sent == NULL) {
+    if (window->sent == nullptr) {
         return 0;
     }
     window->sent->waited_ms += elapsed_ms;
@@ -82,18 +82,18 @@ void amqp_window_rewind(struct amqp_window *window, bool blamed)
      * are sent again one at a time. If it closes again, the one job that was sent is the cause, and fails. */
     if (blamed && window->suspects == 0) {
         DL_COUNT(window->sent, job, window->suspects);
-    } else if (blamed && window->sent != NULL) {
+    } else if (blamed && window->sent != nullptr) {
         complete(window, &window->sent, window->sent, ERROR_BROKER);
     }
     DL_CONCAT(window->sent, window->waiting);
     window->waiting = window->sent;
-    window->sent = NULL;
+    window->sent = nullptr;
     window->last_tag = 0;
 }
 
 void amqp_window_fail(struct amqp_window *window, int code)
 {
-    while (window->waiting != NULL) {
+    while (window->waiting != nullptr) {
         complete(window, &window->waiting, window->waiting, code);
     }
 }
@@ -118,7 +118,7 @@ enum amqp_ack amqp_acks_settle(struct amqp_acks *acks, uint64_t tag)
     struct amqp_unacked *delivery;
 
     HASH_FIND(hh, acks->by_tag, &tag, sizeof tag, delivery);
-    if (delivery == NULL) {
+    if (delivery == nullptr) {
         return AMQP_ACK_NONE;
     }
     enum amqp_ack ack = delivery == acks->by_tag ? AMQP_ACK_MULTIPLE : AMQP_ACK_SINGLE;
@@ -132,7 +132,7 @@ void amqp_acks_clear(struct amqp_acks *acks)
     struct amqp_unacked *delivery = acks->by_tag;
 
     HASH_CLEAR(hh, acks->by_tag);
-    while (delivery != NULL) {
+    while (delivery != nullptr) {
         struct amqp_unacked *next = delivery->hh.next;
         free(delivery);
         delivery = next;

@@ -4,7 +4,6 @@
 
 #include "common/base/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -40,7 +39,7 @@ struct amqp_window {
 struct amqp_job *amqp_job_new(struct text exchange, struct text routing_key, struct text reply_to,
                               struct text body);
 
-/* Marks the next job as sent and returns it. NULL if there is none or the window is full. */
+/* Marks the next job as sent and returns it. nullptr if there is none or the window is full. */
 struct amqp_job *amqp_window_send(struct amqp_window *window);
 
 /* Completes the job with `tag`, or with `multiple` all jobs up to it. `code` is 0 for a confirm. */

@@ -40,7 +40,7 @@ static void on_due(uv_timer_t *timer)
     if (delayed->awaits_next) { /* no message overtook it in time */
         event_fault(delayed->link->log, delayed->message, "delay", FAULT_LINK_OVERTAKEN_MS);
     }
-    lag_stage_receive(delayed->link, delayed->message, (struct receipt){0});
+    lag_stage_receive(delayed->link, delayed->message, (struct receipt){});
     delayed_end(delayed);
 }
 
@@ -74,7 +74,7 @@ static void release_overtaken(struct fault_link *link, const struct message *nex
 {
     struct delayed_datagram *other;
 
-    for (struct delayed_datagram *delayed = link->delayed; delayed != NULL; delayed = other) {
+    for (struct delayed_datagram *delayed = link->delayed; delayed != nullptr; delayed = other) {
         other = delayed->next;
         if (delayed->awaits_next &&
             text_equal(message_last_sender(delayed->message), message_last_sender(next))) {
@@ -105,7 +105,7 @@ void datagram_stage_receive(struct fault_link *link, struct text sender, struct 
         if (delay_ms > 0 || plan.overtaken) {
             deliver_later(link, message, delay_ms, plan.overtaken);
         } else {
-            lag_stage_receive(link, message, (struct receipt){0});
+            lag_stage_receive(link, message, (struct receipt){});
         }
     }
     if (link->faults.settings.reorder > 0 && plan.copies > 0 && !plan.overtaken) {
@@ -115,7 +115,7 @@ void datagram_stage_receive(struct fault_link *link, struct text sender, struct 
 
 void datagram_stage_drop(struct fault_link *link)
 {
-    while (link->delayed != NULL) {
+    while (link->delayed != nullptr) {
         delayed_end(link->delayed);
     }
 }

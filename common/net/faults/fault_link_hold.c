@@ -35,7 +35,7 @@ static void on_order(struct fault_watch *watch, struct held_message *held, enum 
     struct held_command *command = container_of(held, struct held_command, held);
 
     if (order == FAULT_DUPLICATE) { /* the copy is held under a new number */
-        hold_stage_receive(link, command->sender, command->message, (struct receipt){0});
+        hold_stage_receive(link, command->sender, command->message, (struct receipt){});
     }
     if (order == FAULT_DROP) {
         event_fault(link->log, command->message, "loss", -1);
@@ -66,7 +66,7 @@ void hold_stage_drop(struct fault_link *link)
 {
     struct held_message *held;
 
-    while ((held = fault_watch_take(&link->watch)) != NULL) {
+    while ((held = fault_watch_take(&link->watch)) != nullptr) {
         free_held(container_of(held, struct held_command, held));
     }
 }

@@ -50,7 +50,7 @@ void lag_stage_change(struct fault_link *link, int64_t lag_ms)
 {
     struct stalled *stalled;
 
-    while (lag_ms != link->lag_ms && (stalled = stalls_take(&link->lagging)) != NULL) {
+    while (lag_ms != link->lag_ms && (stalled = stalls_take(&link->lagging)) != nullptr) {
         on_lag_over(&link->lagging, stalled);
     }
     link->lag_ms = lag_ms;
@@ -66,7 +66,7 @@ void lag_stage_drop(struct fault_link *link)
 {
     struct stalled *stalled;
 
-    while ((stalled = stalls_take(&link->lagging)) != NULL) {
+    while ((stalled = stalls_take(&link->lagging)) != nullptr) {
         free_queued(container_of(stalled, struct lagging_message, stalled));
     }
 }

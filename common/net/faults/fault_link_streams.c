@@ -63,7 +63,7 @@ void stream_stage_receive(struct fault_link *link, struct text sender, struct me
     struct stall stall;
     bool must_queue = stalls_decide(&link->stalls, sender, &stall);
 
-    if (stall.fault != NULL) {
+    if (stall.fault != nullptr) {
         event_fault(link->log, message, stall.fault, stall.delay_ms);
     }
     if (link->keeps_order) {
@@ -77,9 +77,9 @@ void stream_stage_receive(struct fault_link *link, struct text sender, struct me
     struct stalled_message *queued = memory_new(sizeof *queued);
     *queued = (struct stalled_message){.message = message_ref(message), .receipt = receipt};
     if (stall.overtaken) {
-        queued->alone_ms = before != NULL ? MAX(before->due_ms, stall.due_ms) : stall.due_ms;
+        queued->alone_ms = before != nullptr ? MAX(before->due_ms, stall.due_ms) : stall.due_ms;
         stall.due_ms = queued->alone_ms + FAULT_LINK_OVERTAKEN_MS;
-    } else if (before != NULL) {
+    } else if (before != nullptr) {
         overtake(link, container_of(before, struct stalled_message, stalled), queued, &stall.due_ms);
     }
     stalls_add(&link->stalls, sender, &queued->stalled, stall.due_ms);
@@ -95,7 +95,7 @@ void stream_stage_drop(struct fault_link *link)
 {
     struct stalled *stalled;
 
-    while ((stalled = stalls_take(&link->stalls)) != NULL) {
+    while ((stalled = stalls_take(&link->stalls)) != nullptr) {
         free_queued(container_of(stalled, struct stalled_message, stalled));
     }
 }

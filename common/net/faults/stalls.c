@@ -17,7 +17,7 @@ static struct stalled_stream *find_stream(const struct stalls *stalls, struct te
 {
     struct stalled_stream *stream = stalls->streams;
 
-    while (stream != NULL && !text_equal(sender, stream->sender)) {
+    while (stream != nullptr && !text_equal(sender, stream->sender)) {
         stream = stream->next;
     }
     return stream;
@@ -26,7 +26,7 @@ static struct stalled_stream *find_stream(const struct stalls *stalls, struct te
 static struct stalled *take(struct stalls *stalls, struct stalled_stream *stream, struct stalled *stalled)
 {
     DL_DELETE(stream->waiting, stalled);
-    if (stream->waiting == NULL) {
+    if (stream->waiting == nullptr) {
         DL_DELETE(stalls->streams, stream);
         free(stream);
     }
@@ -35,13 +35,13 @@ static struct stalled *take(struct stalls *stalls, struct stalled_stream *stream
 
 struct stalled *stalls_take(struct stalls *stalls)
 {
-    return stalls->streams != NULL ? take(stalls, stalls->streams, stalls->streams->waiting) : NULL;
+    return stalls->streams != nullptr ? take(stalls, stalls->streams, stalls->streams->waiting) : nullptr;
 }
 
 struct stalled *stalls_last(const struct stalls *stalls, struct text sender)
 {
     const struct stalled_stream *stream = find_stream(stalls, sender);
-    return stream != NULL ? stream->waiting->prev : NULL; /* in utlist, the head's prev is the tail */
+    return stream != nullptr ? stream->waiting->prev : nullptr; /* in utlist, the head's prev is the tail */
 }
 
 /* ---- delivering ---- */
@@ -55,30 +55,30 @@ static uint64_t due_of(const struct stalls *stalls, const struct stalled_stream 
 /* Time stands still during a hold, so no message times out then. */
 static bool may_time_out(const struct stalls *stalls)
 {
-    return stalls->on_late != NULL && stalls->faults->settings.hold[0] == '\0';
+    return stalls->on_late != nullptr && stalls->faults->settings.hold[0] == '\0';
 }
 
 /* Removes a message that has timed out. The lists are short, so a linear search is enough. */
 static struct stalled *take_late(struct stalls *stalls, uint64_t now_ms)
 {
-    for (struct stalled_stream *stream = stalls->streams; stream != NULL; stream = stream->next) {
-        for (struct stalled *stalled = stream->waiting; stalled != NULL; stalled = stalled->next) {
+    for (struct stalled_stream *stream = stalls->streams; stream != nullptr; stream = stream->next) {
+        for (struct stalled *stalled = stream->waiting; stalled != nullptr; stalled = stalled->next) {
             if (stalled->patience_ms <= now_ms) {
                 return take(stalls, stream, stalled);
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static struct stalled *take_due(struct stalls *stalls, uint64_t now_ms)
 {
     struct stalled_stream *stream = stalls->streams;
 
-    while (stream != NULL && due_of(stalls, stream) > now_ms) {
+    while (stream != nullptr && due_of(stalls, stream) > now_ms) {
         stream = stream->next;
     }
-    return stream != NULL ? take(stalls, stream, stream->waiting) : NULL;
+    return stream != nullptr ? take(stalls, stream, stream->waiting) : nullptr;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -91,10 +91,10 @@ static void set_timer(struct stalls *stalls)
     uint64_t now_ms = uv_now(stalls->timer.loop);
     uint64_t next_ms = UINT64_MAX;
 
-    for (const struct stalled_stream *stream = stalls->streams; stream != NULL; stream = stream->next) {
+    for (const struct stalled_stream *stream = stalls->streams; stream != nullptr; stream = stream->next) {
         uint64_t due_ms = due_of(stalls, stream);
         next_ms = MIN(next_ms, due_ms);
-        for (const struct stalled *late = stream->waiting; late != NULL && may_time_out(stalls);
+        for (const struct stalled *late = stream->waiting; late != nullptr && may_time_out(stalls);
              late = late->next) {
             next_ms = MIN(next_ms, late->patience_ms);
         }
@@ -112,10 +112,10 @@ void stalls_release(struct stalls *stalls)
     uint64_t now_ms = uv_now(stalls->timer.loop);
     struct stalled *stalled;
 
-    while ((stalled = take_due(stalls, now_ms)) != NULL) {
+    while ((stalled = take_due(stalls, now_ms)) != nullptr) {
         stalls->on_due(stalls, stalled);
     }
-    while (may_time_out(stalls) && (stalled = take_late(stalls, now_ms)) != NULL) {
+    while (may_time_out(stalls) && (stalled = take_late(stalls, now_ms)) != nullptr) {
         stalls->on_late(stalls, stalled);
     }
     set_timer(stalls);
@@ -125,9 +125,9 @@ void stalls_release(struct stalls *stalls)
 
 bool stalls_decide(struct stalls *stalls, struct text sender, struct stall *stall)
 {
-    bool behind = find_stream(stalls, sender) != NULL;
+    bool behind = find_stream(stalls, sender) != nullptr;
 
-    *stall = (struct stall){0};
+    *stall = (struct stall){};
     if (!fault_settings_active(&stalls->faults->settings)) {
         return behind;
     }
@@ -145,14 +145,14 @@ bool stalls_decide(struct stalls *stalls, struct text sender, struct stall *stal
     /* libuv counts from the start of this turn of the loop, which may have been a while ago. */
     uv_update_time(stalls->timer.loop);
     stall->due_ms = uv_now(stalls->timer.loop) + delay_ms;
-    return stall->fault != NULL || behind;
+    return stall->fault != nullptr || behind;
 }
 
 void stalls_add(struct stalls *stalls, struct text sender, struct stalled *stalled, uint64_t due_ms)
 {
     struct stalled_stream *stream = find_stream(stalls, sender);
 
-    if (stream == NULL) {
+    if (stream == nullptr) {
         stream = memory_new_zeroed(1, sizeof *stream + sender.length);
         texts_copy(&stream->sender, (char *)(stream + 1), &sender, 1);
         DL_APPEND(stalls->streams, stream);
@@ -167,11 +167,11 @@ void stalls_add(struct stalls *stalls, struct text sender, struct stalled *stall
 void stalls_open(struct stalls *stalls, uv_loop_t *loop, struct faults *faults)
 {
     stalls->faults = faults;
-    stalls->streams = NULL;
+    stalls->streams = nullptr;
     uv_timer_init(loop, &stalls->timer);
 }
 
 void stalls_close(struct stalls *stalls)
 {
-    uv_close((uv_handle_t *)&stalls->timer, NULL);
+    uv_close((uv_handle_t *)&stalls->timer, nullptr);
 }

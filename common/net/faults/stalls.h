@@ -28,12 +28,12 @@ struct stalls {
     uv_timer_t timer;
 
     void (*on_due)(struct stalls *, struct stalled *);  /* hands a message back for delivery */
-    void (*on_late)(struct stalls *, struct stalled *); /* hands back a timed-out message; may be NULL */
+    void (*on_late)(struct stalls *, struct stalled *); /* hands back a timed-out message; may be nullptr */
 };
 
 /* The fate of the next message of a stream. */
 struct stall {
-    const char *fault; /* for the log: "delay", "loss", "partition", or NULL */
+    const char *fault; /* for the log: "delay", "loss", "partition", or nullptr */
     int64_t delay_ms;  /* -1 during a partition */
     uint64_t due_ms;   /* uv_now at which the delay ends */
     bool overtaken;    /* the sender's next message must arrive first */
@@ -47,13 +47,13 @@ bool stalls_decide(struct stalls *stalls, struct text sender, struct stall *stal
 
 void stalls_add(struct stalls *stalls, struct text sender, struct stalled *stalled, uint64_t due_ms);
 
-/* The newest stalled message of a sender, or NULL. */
+/* The newest stalled message of a sender, or nullptr. */
 struct stalled *stalls_last(const struct stalls *stalls, struct text sender);
 
 /* Delivers the messages that are due. Call it after `faults` has changed. */
 void stalls_release(struct stalls *stalls);
 
-/* Removes the oldest message of any stream. NULL if there is none. */
+/* Removes the oldest message of any stream. nullptr if there is none. */
 struct stalled *stalls_take(struct stalls *stalls);
 
 /* Call it after stalls_take has removed all messages. */

@@ -41,7 +41,7 @@ static bool is_retired(const struct grpc_client_connection *connection)
 /* Prepares an attempt, and appends the request to the waiting ones. */
 static void enqueue(struct grpc_request *request)
 {
-    request->connection = NULL;
+    request->connection = nullptr;
     request->unsent = (struct text){request->frame, request->frame_length};
     request->last_write = 0;
     request->http_status = 0;
@@ -55,7 +55,7 @@ static void enqueue(struct grpc_request *request)
 
 static void unlink_request(struct grpc_request *request)
 {
-    if (request->connection != NULL) {
+    if (request->connection != nullptr) {
         DL_DELETE(request->connection->requests, request);
     } else {
         DL_DELETE(request->client->waiting, request);
@@ -87,7 +87,7 @@ static void fail(struct grpc_request *request, int status, const struct error *e
 /* True if the server may have seen the request. */
 static bool was_sent(const struct grpc_request *request)
 {
-    if (request->connection == NULL) {
+    if (request->connection == nullptr) {
         return request->sent;
     }
     return request->last_write != 0 && request->last_write <= request->connection->http2.tcp.writes;
@@ -98,7 +98,7 @@ static void cancel_stream(struct grpc_request *request)
     struct http2 *http2 = &request->connection->http2;
 
     if (http2->tcp.state != TCP_CLOSED) {
-        (void)nghttp2_session_set_stream_user_data(http2->session, request->stream_id, NULL);
+        (void)nghttp2_session_set_stream_user_data(http2->session, request->stream_id, nullptr);
         (void)nghttp2_submit_rst_stream(http2->session, NGHTTP2_FLAG_NONE, request->stream_id,
                                         NGHTTP2_CANCEL);
         tcp_touch(&http2->tcp);
@@ -123,7 +123,7 @@ static void on_due(struct deadline *deadline)
             error_because(&error, "not sent");
         }
     }
-    if (request->connection != NULL) {
+    if (request->connection != nullptr) {
         cancel_stream(request);
     }
     fail(request, GRPC_DEADLINE_EXCEEDED, &error, sent);
@@ -268,7 +268,7 @@ static void stop_attempts(struct grpc_client *client)
 {
     uv_timer_stop(&client->hub.timer);
     uv_freeaddrinfo(client->addresses);
-    client->addresses = client->next_address = NULL;
+    client->addresses = client->next_address = nullptr;
 }
 
 static void on_attempt_over(uv_timer_t *timer)
@@ -281,7 +281,7 @@ static void on_pause_over(uv_timer_t *timer)
 {
     struct grpc_client *client = container_of(timer, struct grpc_client, hub.timer);
 
-    if (client->waiting != NULL) {
+    if (client->waiting != nullptr) {
         grpc_client_connect(client);
     }
 }
@@ -291,7 +291,7 @@ static void try_next(struct grpc_client *client)
 {
     const struct addrinfo *address = client->next_address;
 
-    if (address == NULL) {
+    if (address == nullptr) {
         stop_attempts(client);
         uv_timer_start(&client->hub.timer, on_pause_over, client->backoff_ms, 0);
         client->backoff_ms = MIN(client->backoff_ms * 2, BACKOFF_MAX_MS);
@@ -307,8 +307,8 @@ static void on_resolved(void *owner, struct addrinfo *addresses, const char *fai
 {
     struct grpc_client *client = owner;
 
-    client->lookup = NULL;
-    if (failure != NULL) {
+    client->lookup = nullptr;
+    if (failure != nullptr) {
         record_failure(client, failure);
     }
     client->addresses = client->next_address = addresses;
@@ -317,11 +317,11 @@ static void on_resolved(void *owner, struct addrinfo *addresses, const char *fai
 
 bool grpc_client_connect(struct grpc_client *client)
 {
-    if (client->connection != NULL) {
+    if (client->connection != nullptr) {
         return client->connection->ready;
     }
     bool pauses = uv_is_active((uv_handle_t *)&client->hub.timer);
-    if (!pauses && client->lookup == NULL && !client->hub.closing) {
+    if (!pauses && client->lookup == nullptr && !client->hub.closing) {
         client->lookup = target_resolve(&client->target, client->hub.loop, on_resolved, client);
     }
     return false;
@@ -353,9 +353,9 @@ static void retire(struct grpc_client_connection *connection, const char *why)
     if (is_retired(connection)) {
         return;
     }
-    client->connection = NULL;
+    client->connection = nullptr;
     if (!client->hub.closing) {
-        record_failure(client, why != NULL ? why : "the connection was closed");
+        record_failure(client, why != nullptr ? why : "the connection was closed");
         try_next(client);
     }
 }
@@ -363,13 +363,12 @@ static void retire(struct grpc_client_connection *connection, const char *why)
 /* ---- requests ---- */
 
 static ssize_t on_frame_wanted(nghttp2_session *session, int32_t stream_id, uint8_t *room, size_t length,
-                               uint32_t *flags, nghttp2_data_source *source, void *context)
+                               uint32_t *flags, nghttp2_data_source *, void *context)
 {
     const struct http2 *http2 = context;
     struct grpc_request *request = nghttp2_session_get_stream_user_data(session, stream_id);
 
-    (void)source;
-    if (request == NULL) { /* the call was cancelled */
+    if (request == nullptr) { /* the call was cancelled */
         return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     }
     size_t taken = http2_take(&request->unsent, room, length);
@@ -405,8 +404,8 @@ static bool submit(struct grpc_client_connection *connection, struct grpc_reques
     };
     nghttp2_data_provider provider = {.read_callback = on_frame_wanted};
 
-    request->stream_id = nghttp2_submit_request(connection->http2.session, NULL, headers, COUNT_OF(headers),
-                                                &provider, request);
+    request->stream_id = nghttp2_submit_request(connection->http2.session, nullptr, headers,
+                                                COUNT_OF(headers), &provider, request);
     if (request->stream_id < 0) {
         return false;
     }
@@ -425,11 +424,11 @@ static void collect(struct tcp_connection *tcp, struct buffer *output)
     nghttp2_session *session = connection->http2.session;
     size_t allowed = nghttp2_session_get_remote_settings(session, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
 
-    while (client->waiting != NULL && connection->ready && !is_retired(connection) &&
+    while (client->waiting != nullptr && connection->ready && !is_retired(connection) &&
            connection->open_streams < MIN(allowed, STREAMS_MAX)) {
         if (!submit(connection, client->waiting)) {
-            (void)nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, NULL, 0);
-            retire(connection, NULL);
+            (void)nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, nullptr, 0);
+            retire(connection, nullptr);
         }
     }
     http2_collect(tcp, output);
@@ -441,11 +440,11 @@ static int on_frame(void *context, void *call, const nghttp2_frame *frame)
 {
     struct grpc_client_connection *connection = context;
     const nghttp2_frame_hd *head = &frame->hd;
-    bool is_reply = call != NULL && (head->type == NGHTTP2_HEADERS || head->type == NGHTTP2_DATA);
+    bool is_reply = call != nullptr && (head->type == NGHTTP2_HEADERS || head->type == NGHTTP2_DATA);
     bool is_settings = head->type == NGHTTP2_SETTINGS && (head->flags & NGHTTP2_FLAG_ACK) == 0;
 
     if (is_reply && (head->flags & NGHTTP2_FLAG_END_STREAM) != 0) {
-        (void)nghttp2_session_set_stream_user_data(connection->http2.session, head->stream_id, NULL);
+        (void)nghttp2_session_set_stream_user_data(connection->http2.session, head->stream_id, nullptr);
         on_reply(call);
     } else if (is_settings && !connection->ready) {
         mark_ready(connection);
@@ -460,7 +459,7 @@ static void on_stream_closed(void *context, void *call, uint32_t code)
     struct grpc_client_connection *connection = context;
 
     connection->open_streams--;
-    if (call != NULL) {
+    if (call != nullptr) {
         on_reset(call, code);
     }
     tcp_touch(&connection->http2.tcp); /* there is room for another stream */
@@ -492,10 +491,10 @@ static void on_lost(struct tcp_connection *tcp, const char *why)
     struct grpc_request *request;
     struct error error;
 
-    error_set_because(&error, ERROR_NETWORK, why != NULL ? why : "closed", "the connection to %s was lost",
+    error_set_because(&error, ERROR_NETWORK, why != nullptr ? why : "closed", "the connection to %s was lost",
                       client->target.authority);
     retire(connection, why);
-    while ((request = connection->requests) != NULL) {
+    while ((request = connection->requests) != nullptr) {
         request->sent = was_sent(request);
         if (request->sent && !client->hub.closing) {
             fail(request, GRPC_UNAVAILABLE, &error, true);
@@ -513,10 +512,10 @@ static void on_hub_closed(struct tcp_hub *hub)
 {
     struct grpc_client *client = container_of(hub, struct grpc_client, hub);
 
-    while (client->waiting != NULL) {
+    while (client->waiting != nullptr) {
         finish(client->waiting, GRPC_CANCELLED, text_of("the client closed"), client->waiting->sent);
     }
-    if (client->on_closed != NULL) {
+    if (client->on_closed != nullptr) {
         client->on_closed(client);
     }
 }

@@ -9,16 +9,16 @@
 #include "common/net/tcp.h"
 
 struct grpc_client {
-    void (*on_closed)(struct grpc_client *); /* called after grpc_client_close; may be NULL */
+    void (*on_closed)(struct grpc_client *); /* called after grpc_client_close; may be nullptr */
 
     /* Private. */
 
     struct target target;
     struct tcp_hub hub;                        /* its timer ends an attempt to connect, or a pause */
-    struct grpc_client_connection *connection; /* the connection that gets new calls, or NULL */
+    struct grpc_client_connection *connection; /* the connection that gets new calls, or nullptr */
     struct grpc_request *waiting;              /* a list of the calls that are on no connection */
     struct target_lookup *lookup;
-    struct addrinfo *addresses, *next_address; /* NULL unless the client is connecting */
+    struct addrinfo *addresses, *next_address; /* nullptr unless the client is connecting */
     uint64_t backoff_ms;
     struct error last_failure; /* why there is no connection */
 };
@@ -29,12 +29,12 @@ struct grpc_request {
      * the callback. If `sent` is false, the server has not seen the request. The callback may reuse or free
      * the request. */
     void (*on_done)(struct grpc_request *, int status, struct text reply, bool sent);
-    const struct error *error; /* during on_done: the local error, or NULL */
+    const struct error *error; /* during on_done: the local error, or nullptr */
 
     /* Private. */
 
     struct grpc_client *client;
-    struct grpc_client_connection *connection; /* NULL while the call waits */
+    struct grpc_client_connection *connection; /* nullptr while the call waits */
     struct grpc_request *prev, *next;          /* in the client's list, or the connection's */
     struct deadline deadline;
     uint64_t timeout_ms, deadline_ms;

@@ -37,7 +37,7 @@ struct grpc_connection {
 enum grpc_call_state { CALL_RECEIVING, CALL_DEFERRED, CALL_DISPATCHED, CALL_ANSWERED };
 
 struct grpc_call {
-    struct grpc_connection *connection; /* NULL once the stream is closed */
+    struct grpc_connection *connection; /* nullptr once the stream is closed */
     struct grpc_call *prev, *next;      /* in connection->calls */
     struct grpc_call *deferred_prev, *deferred_next;
     enum grpc_call_state state;
@@ -77,7 +77,7 @@ static struct buffer take_message(struct grpc_call *call)
     struct buffer message = call->reader.message;
 
     call->connection->server->request_bytes -= message.capacity;
-    call->reader.message = (struct buffer){0};
+    call->reader.message = (struct buffer){};
     return message;
 }
 
@@ -98,7 +98,7 @@ static void detach(struct grpc_connection *connection, struct grpc_call *call)
     connection->reply_bytes -= call->unsent.length;
     free(call->reply);
     DL_DELETE(connection->calls, call);
-    call->connection = NULL;
+    call->connection = nullptr;
     if (!call->with_owner) {
         free(call);
     }
@@ -108,7 +108,7 @@ static void detach(struct grpc_connection *connection, struct grpc_call *call)
 static bool take_back(struct grpc_call *call)
 {
     call->with_owner = false;
-    if (call->connection == NULL) {
+    if (call->connection == nullptr) {
         free(call);
         return false;
     }
@@ -117,7 +117,7 @@ static bool take_back(struct grpc_call *call)
 
 struct grpc_server *grpc_call_server(const struct grpc_call *call)
 {
-    return call->connection != NULL ? call->connection->server : NULL;
+    return call->connection != nullptr ? call->connection->server : nullptr;
 }
 
 /* ---- answers ---- */
@@ -139,7 +139,7 @@ static void respond(struct grpc_call *call, const nghttp2_nv *headers, size_t co
 static void refuse(struct grpc_call *call, enum grpc_status status, const char *sentence)
 {
     char number[8];
-    struct buffer encoded = {0};
+    struct buffer encoded = {};
     int digits = snprintf(number, sizeof number, "%d", (int)status);
 
     grpc_sentence_encode(&encoded, text_of(sentence));
@@ -151,7 +151,7 @@ static void refuse(struct grpc_call *call, enum grpc_status status, const char *
                             HTTP2_STATIC("grpc-accept-encoding", "identity")};
     /* Only UNIMPLEMENTED, which may refuse a compressed message, needs the last header. */
     size_t count = status == GRPC_UNIMPLEMENTED ? COUNT_OF(headers) : COUNT_OF(headers) - 1;
-    respond(call, headers, count, NULL);
+    respond(call, headers, count, nullptr);
     buffer_free(&encoded);
 }
 
@@ -270,16 +270,16 @@ static void check_headers(struct grpc_call *call)
     if (call->header_bytes > HEADERS_MAX) {
         refuse(call, GRPC_RESOURCE_EXHAUSTED, "the headers are too long: the limit is 16 KiB");
     } else if (!call->is_post) {
-        respond(call, not_post, COUNT_OF(not_post), NULL);
+        respond(call, not_post, COUNT_OF(not_post), nullptr);
     } else if (!call->is_grpc) {
-        respond(call, not_grpc, COUNT_OF(not_grpc), NULL);
+        respond(call, not_grpc, COUNT_OF(not_grpc), nullptr);
     } else if (!call->has_te) {
         refuse(call, GRPC_INTERNAL, "the header \"te: trailers\" is missing: a proxy may have removed it");
     } else if (call->bad_timeout) {
         refuse(call, GRPC_INTERNAL, "grpc-timeout must be 1 to 8 digits and one of H M S m u n");
     } else if (call->method_length > METHOD_MAX) {
         refuse(call, GRPC_UNIMPLEMENTED, "there is no such method");
-    } else if (server->check_method != NULL && server->check_method(method, &error) != 0) {
+    } else if (server->check_method != nullptr && server->check_method(method, &error) != 0) {
         refuse(call, GRPC_UNIMPLEMENTED, error.text);
     } else if (hub->closing) {
         refuse(call, GRPC_UNAVAILABLE, "the server is shutting down");
@@ -321,7 +321,7 @@ static void dispatch(struct grpc_call *call)
     call->state = CALL_DISPATCHED;
     call->with_owner = true;
     server->on_call(server, call, (struct text){method, call->method_length},
-                    message.bytes != NULL ? buffer_text(&message) : text_of(""));
+                    message.bytes != nullptr ? buffer_text(&message) : text_of(""));
     buffer_free(&message);
 }
 
@@ -338,7 +338,7 @@ static void end_request(struct grpc_call *call)
     enum grpc_status status = grpc_reader_end(&call->reader, &error);
     if (status != GRPC_OK) {
         refuse(call, status, error.text);
-    } else if (connection->deferred == NULL && connection->reply_bytes < REPLIES_MAX) {
+    } else if (connection->deferred == nullptr && connection->reply_bytes < REPLIES_MAX) {
         dispatch(call);
     } else {
         call->state = CALL_DEFERRED;
@@ -352,13 +352,13 @@ static void after_flush(struct tcp_connection *tcp)
 {
     struct grpc_connection *connection = connection_of(tcp);
 
-    while (connection->deferred != NULL && connection->reply_bytes < REPLIES_MAX) {
+    while (connection->deferred != nullptr && connection->reply_bytes < REPLIES_MAX) {
         struct grpc_call *call = connection->deferred;
         DL_DELETE2(connection->deferred, call, deferred_prev, deferred_next);
         dispatch(call);
     }
     /* Back pressure: the server stops reading while the client does not read its replies. */
-    tcp_pause(tcp, connection->deferred != NULL && tcp->state == TCP_WRITING);
+    tcp_pause(tcp, connection->deferred != nullptr && tcp->state == TCP_WRITING);
 }
 
 /* ---- one connection ---- */
@@ -383,7 +383,7 @@ static int on_frame(void *context, void *call, const nghttp2_frame *frame)
     const nghttp2_frame_hd *head = &frame->hd;
     bool is_ping_ack = head->type == NGHTTP2_PING && (head->flags & NGHTTP2_FLAG_ACK) != 0;
 
-    if (call != NULL && (head->type == NGHTTP2_HEADERS || head->type == NGHTTP2_DATA)) {
+    if (call != nullptr && (head->type == NGHTTP2_HEADERS || head->type == NGHTTP2_DATA)) {
         if (head->type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
             check_headers(call);
         }
@@ -394,17 +394,15 @@ static int on_frame(void *context, void *call, const nghttp2_frame *frame)
         connection->has_preface = true;
     } else if (is_ping_ack && connection->notice_sent) {
         int32_t last_stream = nghttp2_session_get_last_proc_stream_id(session);
-        return nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, last_stream, NGHTTP2_NO_ERROR, NULL, 0);
+        return nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, last_stream, NGHTTP2_NO_ERROR, nullptr, 0);
     }
     return 0;
 }
 
-static int on_bad_frame(nghttp2_session *session, const nghttp2_frame *frame, int code, void *context)
+static int on_bad_frame(nghttp2_session *, const nghttp2_frame *, int code, void *context)
 {
     struct grpc_connection *connection = context;
 
-    (void)session;
-    (void)frame;
     tcp_report(&connection->http2.tcp, nghttp2_strerror(code));
     return 0;
 }
@@ -417,21 +415,20 @@ static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, v
 
     if (head->type == NGHTTP2_GOAWAY && connection->http2.tcp.hub->closing && !connection->notice_sent) {
         connection->notice_sent = true;
-        return nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, NULL);
+        return nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, nullptr);
     }
     if (head->type == NGHTTP2_HEADERS && (head->flags & NGHTTP2_FLAG_END_STREAM) != 0) {
         const struct grpc_call *call = nghttp2_session_get_stream_user_data(session, head->stream_id);
-        if (call != NULL && !call->ended) {
+        if (call != nullptr && !call->ended) {
             return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, head->stream_id, NGHTTP2_NO_ERROR);
         }
     }
     return 0;
 }
 
-static void on_stream_closed(void *connection, void *call, uint32_t code)
+static void on_stream_closed(void *connection, void *call, uint32_t)
 {
-    (void)code;
-    if (call != NULL) {
+    if (call != nullptr) {
         detach(connection, call);
     }
 }
@@ -459,12 +456,11 @@ static void on_open(struct tcp_connection *tcp)
     http2_open(&connection->http2, &role);
 }
 
-static void on_lost(struct tcp_connection *tcp, const char *why)
+static void on_lost(struct tcp_connection *tcp, const char *)
 {
     struct grpc_connection *connection = connection_of(tcp);
 
-    (void)why;
-    for (struct grpc_call *call = connection->calls, *next; call != NULL; call = next) {
+    for (struct grpc_call *call = connection->calls, *next; call != nullptr; call = next) {
         next = call->next;
         detach(connection, call);
     }

@@ -17,8 +17,9 @@ struct grpc_server {
      * even if the client has disconnected or timed out. */
     void (*on_call)(struct grpc_server *, struct grpc_call *, struct text method, struct text request);
 
-    /* Called for the headers of each request; may be NULL. After an error, the server answers UNIMPLEMENTED
-     * at once: the client of a streaming method may wait for an answer before it ends its request. */
+    /* Called for the headers of each request; may be nullptr. After an error, the server answers
+     * UNIMPLEMENTED at once: the client of a streaming method may wait for an answer before it ends its
+     * request. */
     int (*check_method)(struct text method, struct error *error);
 
     size_t request_bytes; /* private: the memory of all requests that have not reached on_call yet */
@@ -28,7 +29,7 @@ struct grpc_server {
 int grpc_server_open(struct grpc_server *server, uv_loop_t *loop, struct log *log, const char *host,
                      uint16_t port, struct error *error);
 
-/* Returns the call's server, or NULL after the client has disconnected. */
+/* Returns the call's server, or nullptr after the client has disconnected. */
 struct grpc_server *grpc_call_server(const struct grpc_call *call);
 
 /* Answers with one message (copied) and status OK, and frees the call. */

@@ -8,34 +8,31 @@
 /* ---- nghttp2 callbacks ---- */
 
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
-                     size_t name_length, const uint8_t *value, size_t value_length, uint8_t flags,
-                     void *context)
+                     size_t name_length, const uint8_t *value, size_t value_length, uint8_t, void *context)
 {
     const struct http2 *http2 = context;
     void *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 
-    (void)flags;
     if (http2->tcp.state == TCP_CLOSED) {
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
-    if (call == NULL) {
+    if (call == nullptr) {
         return 0;
     }
     return http2->role->on_header(call, (struct text){(const char *)name, name_length},
                                   (struct text){(const char *)value, value_length});
 }
 
-static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream_id, const uint8_t *bytes,
-                   size_t length, void *context)
+static int on_data(nghttp2_session *session, uint8_t, int32_t stream_id, const uint8_t *bytes, size_t length,
+                   void *context)
 {
     const struct http2 *http2 = context;
     void *call = nghttp2_session_get_stream_user_data(session, stream_id);
 
-    (void)flags;
     if (http2->tcp.state == TCP_CLOSED) {
         return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
-    if (call != NULL) {
+    if (call != nullptr) {
         http2->role->on_data(call, bytes, length);
     }
     return 0;
@@ -113,7 +110,7 @@ static nghttp2_session *session_of(struct tcp_connection *tcp)
 const char *http2_read(struct tcp_connection *tcp, const char *bytes, size_t length)
 {
     ssize_t used = nghttp2_session_mem_recv(session_of(tcp), (const uint8_t *)bytes, length);
-    return used < 0 ? nghttp2_strerror((int)used) : NULL;
+    return used < 0 ? nghttp2_strerror((int)used) : nullptr;
 }
 
 void http2_collect(struct tcp_connection *tcp, struct buffer *output)

@@ -22,7 +22,7 @@ struct http2_role {
 
     int (*on_header)(void *call, struct text name, struct text value);
     void (*on_data)(void *call, const uint8_t *bytes, size_t length);
-    /* In on_frame and on_stream_closed, `call` may be NULL. */
+    /* In on_frame and on_stream_closed, `call` may be nullptr. */
     int (*on_frame)(void *connection, void *call, const nghttp2_frame *);
     void (*on_stream_closed)(void *connection, void *call, uint32_t code);
 
@@ -46,10 +46,8 @@ size_t http2_take(struct text *unsent, uint8_t *room, size_t length);
 
 /* A header with a static name, which nghttp2 does not copy. HTTP2_STATIC has a static value, too. */
 #define HTTP2_HEADER(name, value, value_length, flags)                                                       \
-    {                                                                                                        \
-        (uint8_t *)(uintptr_t)(name), (uint8_t *)(uintptr_t)(value), sizeof(name) - 1, (value_length),       \
-            NGHTTP2_NV_FLAG_NO_COPY_NAME | (flags)                                                           \
-    }
+    {(uint8_t *)(uintptr_t)(name), (uint8_t *)(uintptr_t)(value), sizeof(name) - 1, (value_length),          \
+     NGHTTP2_NV_FLAG_NO_COPY_NAME | (flags)}
 #define HTTP2_STATIC(name, value) HTTP2_HEADER(name, value, sizeof(value) - 1, NGHTTP2_NV_FLAG_NO_COPY_VALUE)
 
 #endif

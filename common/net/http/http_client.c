@@ -20,7 +20,7 @@ struct http_client_connection {
     struct tcp_connection tcp;
     llhttp_t parser;
     struct http_client *client;
-    struct http_call *call; /* NULL while idle */
+    struct http_call *call; /* nullptr while idle */
     bool was_opened;        /* on_open has been called */
     bool used;              /* the connection has carried an earlier call */
     bool reply_began;       /* a part of the reply has arrived */
@@ -47,12 +47,12 @@ static void finish(struct http_call *call, const struct http_response *response)
     struct http_client_connection *connection = call->connection;
 
     alarm_remove(&client->hub.alarm, &call->deadline);
-    call->connection = NULL;
-    if (connection == NULL) {
+    call->connection = nullptr;
+    if (connection == nullptr) {
         DL_DELETE(client->waiting, call);
         client->waiting_count--;
     } else if (connection->call == call) {
-        connection->call = NULL;
+        connection->call = nullptr;
         tcp_close(&connection->tcp);
     }
     call->on_done(call, response);
@@ -89,7 +89,8 @@ static struct http_client_connection *parser_connection(llhttp_t *parser)
 
 static int on_message_begin(llhttp_t *parser)
 {
-    return parser_connection(parser)->call != NULL ? 0 : HPE_USER; /* a reply without a request is an error */
+    return parser_connection(parser)->call != nullptr ? 0
+                                                      : HPE_USER; /* a reply without a request is an error */
 }
 
 /* llhttp passes the names and values of headers in pieces. */
@@ -127,7 +128,7 @@ static int on_message_complete(llhttp_t *parser)
     }
     /* A server that answers early may mistake the rest of this request for the next one. */
     connection->done = llhttp_should_keep_alive(parser) == 0 || call->taken < call->request.length;
-    connection->call = NULL;
+    connection->call = nullptr;
     connection->used = true;
     connection->since_ms = tcp_time_ms(connection->tcp.hub);
     finish(call, &response);
@@ -162,27 +163,27 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
     connection->reply_began = true;
     llhttp_errno_t code = llhttp_execute(&connection->parser, bytes, length);
     if (tcp->state == TCP_CLOSED) {
-        return NULL;
+        return nullptr;
     }
     if (connection->done) {
         tcp_close(tcp);
-        return NULL;
+        return nullptr;
     }
     if (code != HPE_OK) {
         return N_("its reply is not HTTP, or is too long");
     }
-    if (connection->call != NULL && connection->call->body.length > 0) {
+    if (connection->call != nullptr && connection->call->body.length > 0) {
         await_next_part(connection->call);
     }
     assign_calls(connection->client); /* this connection may be idle now */
-    return NULL;
+    return nullptr;
 }
 
 static void collect(struct tcp_connection *tcp, struct buffer *output)
 {
     struct http_call *call = connection_of(tcp)->call;
 
-    if (call != NULL) {
+    if (call != nullptr) {
         size_t length = MIN(call->request.length - call->taken, TCP_OUTPUT_SIZE);
 
         buffer_add(output, call->request.bytes + call->taken, length);
@@ -213,10 +214,10 @@ static void fail_waiting(struct http_client *client, const char *why)
     struct error error;
 
     uv_freeaddrinfo(client->addresses);
-    client->addresses = client->address = NULL;
+    client->addresses = client->address = nullptr;
     error_set_because(&error, ERROR_NETWORK, why, "%s cannot be reached", client->target.authority);
     bind_host_explain_refusal(&error, &client->target, why);
-    for (; count > 0 && (call = client->waiting) != NULL && !client->closing; count--) {
+    for (; count > 0 && (call = client->waiting) != nullptr && !client->closing; count--) {
         fail(call, http_call_seen(call) ? HTTP_LOST : HTTP_UNREACHABLE, &error);
     }
 }
@@ -225,8 +226,8 @@ static void on_resolved(void *owner, struct addrinfo *addresses, const char *fai
 {
     struct http_client *client = owner;
 
-    client->lookup = NULL;
-    if (failure != NULL) {
+    client->lookup = nullptr;
+    if (failure != nullptr) {
         fail_waiting(client, failure);
     } else {
         client->addresses = client->address = addresses;
@@ -240,7 +241,7 @@ static void on_refused(struct http_client *client, const char *why)
     if (client->connection_count > client->connecting_count) {
         return;
     }
-    if (client->address != NULL && client->address->ai_next != NULL) {
+    if (client->address != nullptr && client->address->ai_next != nullptr) {
         client->address = client->address->ai_next;
         assign_calls(client);
     } else if (client->connecting_count == 0) {
@@ -261,20 +262,20 @@ static void on_lost(struct tcp_connection *tcp, const char *why)
     if (!connection->was_opened) {
         client->connecting_count--;
         if (!client->closing) {
-            on_refused(client, why != NULL ? why : "closed");
+            on_refused(client, why != nullptr ? why : "closed");
         }
         return;
     }
     /* If a reused connection ends before any reply, the server had probably closed it while it was idle. */
     bool was_stale = connection->used && !connection->reply_began;
-    connection->call = NULL;
-    if (call != NULL && was_stale && !call->repeated && !client->closing) {
+    connection->call = nullptr;
+    if (call != nullptr && was_stale && !call->repeated && !client->closing) {
         call->repeated = true;
-        call->connection = NULL;
+        call->connection = nullptr;
         DL_PREPEND(client->waiting, call);
         client->waiting_count++;
-    } else if (call != NULL) {
-        error_set_because(&error, ERROR_NETWORK, why != NULL ? why : "closed",
+    } else if (call != nullptr) {
+        error_set_because(&error, ERROR_NETWORK, why != nullptr ? why : "closed",
                           "the connection to %s was lost", client->target.authority);
         fail(call, client->closing ? HTTP_CANCELLED : HTTP_LOST, &error);
     }
@@ -313,7 +314,7 @@ static void open_connection(struct http_client *client)
 
 static bool is_idle(const struct http_client_connection *connection)
 {
-    return connection->call == NULL && !connection->done && connection->tcp.state != TCP_CONNECTING &&
+    return connection->call == nullptr && !connection->done && connection->tcp.state != TCP_CONNECTING &&
            connection->tcp.state != TCP_CLOSED;
 }
 
@@ -327,15 +328,15 @@ static bool needs_connection(const struct http_client *client)
 /* Assigns waiting calls to idle connections, and opens more connections if needed. */
 static void assign_calls(struct http_client *client)
 {
-    for (struct tcp_connection *tcp = client->hub.connections; tcp != NULL && client->waiting != NULL;
+    for (struct tcp_connection *tcp = client->hub.connections; tcp != nullptr && client->waiting != nullptr;
          tcp = tcp->next) {
         struct http_client_connection *connection = connection_of(tcp);
         if (is_idle(connection)) {
             start_call(connection, client->waiting);
         }
     }
-    while (needs_connection(client) && client->lookup == NULL && !client->closing) {
-        if (client->address == NULL) {
+    while (needs_connection(client) && client->lookup == nullptr && !client->closing) {
+        if (client->address == nullptr) {
             client->lookup = target_resolve(&client->target, client->loop, on_resolved, client);
             return;
         }
@@ -349,7 +350,7 @@ static void check_timeouts(struct tcp_connection *tcp, uint64_t now_ms)
 
     if (tcp->state == TCP_CONNECTING && now_ms - connection->since_ms >= CONNECT_MS) {
         tcp_lose(tcp, N_("it does not answer"));
-    } else if (connection->call == NULL && now_ms - connection->since_ms >= IDLE_MS) {
+    } else if (connection->call == nullptr && now_ms - connection->since_ms >= IDLE_MS) {
         tcp_close(tcp);
     }
 }
@@ -361,7 +362,7 @@ static void on_hub_closed(struct tcp_hub *hub)
     struct http_client *client = container_of(hub, struct http_client, hub);
 
     uv_freeaddrinfo(client->addresses);
-    if (client->on_closed != NULL) {
+    if (client->on_closed != nullptr) {
         client->on_closed(client);
     }
 }
@@ -397,7 +398,7 @@ void http_client_call(struct http_client *client, struct http_call *call, const 
     struct buffer *out = &call->request;
 
     call->client = client;
-    call->connection = NULL;
+    call->connection = nullptr;
     call->taken = 0;
     call->repeated = false;
     call->timeout_ms = timeout_ms;
@@ -408,11 +409,11 @@ void http_client_call(struct http_client *client, struct http_call *call, const 
     buffer_add_string(out, path);
     buffer_add_string(out, " HTTP/1.1\r\nHost: ");
     buffer_add_string(out, client->target.authority);
-    if (client->header != NULL && client->header[0] != '\0') {
+    if (client->header != nullptr && client->header[0] != '\0') {
         buffer_add_string(out, "\r\n");
         buffer_add_string(out, client->header);
     }
-    if (body.bytes != NULL) {
+    if (body.bytes != nullptr) {
         buffer_add_string(out, "\r\nContent-Type: application/json\r\nContent-Length: ");
         buffer_add_int(out, (int64_t)body.length);
     }
@@ -434,11 +435,11 @@ size_t http_client_count_calls(const struct http_client *client, struct text bod
 {
     size_t count = 0;
 
-    for (struct tcp_connection *tcp = client->hub.connections; tcp != NULL; tcp = tcp->next) {
+    for (struct tcp_connection *tcp = client->hub.connections; tcp != nullptr; tcp = tcp->next) {
         const struct http_call *call = connection_of(tcp)->call;
-        count += call != NULL && ends_with(&call->request, body);
+        count += call != nullptr && ends_with(&call->request, body);
     }
-    for (const struct http_call *call = client->waiting; call != NULL; call = call->next) {
+    for (const struct http_call *call = client->waiting; call != nullptr; call = call->next) {
         count += ends_with(&call->request, body);
     }
     return count;
@@ -474,7 +475,7 @@ void http_client_close(struct http_client *client)
         return;
     }
     client->closing = true;
-    while (client->waiting != NULL) {
+    while (client->waiting != nullptr) {
         struct error error;
         error_set(&error, ERROR_NETWORK, "the client is closing");
         fail(client->waiting, HTTP_CANCELLED, &error);

@@ -26,16 +26,16 @@ struct http_response {
     int status;                  /* 200, …, or one of enum http_failure */
     struct text body;            /* after a failure, a sentence with the reason */
     struct text location;        /* the Location header of a redirect */
-    const struct error *failure; /* that reason, also in the user's language; NULL with an HTTP status */
+    const struct error *failure; /* that reason, also in the user's language; nullptr with an HTTP status */
 };
 
 struct http_client {
     uv_loop_t *loop;
     struct target target;
-    const char *header; /* "name: value" for each request; not owned; may be NULL or empty */
+    const char *header; /* "name: value" for each request; not owned; may be nullptr or empty */
     uint64_t parts;     /* how often a part of a body has arrived without completing its reply */
     bool closing;
-    void (*on_closed)(struct http_client *); /* called after http_client_close; may be NULL */
+    void (*on_closed)(struct http_client *); /* called after http_client_close; may be nullptr */
 
     /* Private. */
 
@@ -55,7 +55,7 @@ struct http_call {
     /* Private. */
 
     struct http_client *client;
-    struct http_client_connection *connection; /* NULL while the call waits */
+    struct http_client_connection *connection; /* nullptr while the call waits */
     struct http_call *prev, *next;
     struct deadline deadline;
     uint64_t timeout_ms;

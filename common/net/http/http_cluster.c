@@ -44,7 +44,7 @@ static size_t target_of_location(struct http_cluster *cluster, struct text locat
         }
     }
     bool may_add = !cluster->is_confined && cluster->count < CLUSTER_TARGETS_MAX;
-    bool added = may_add && add_target(cluster, authority, NULL) == 0;
+    bool added = may_add && add_target(cluster, authority, nullptr) == 0;
     return added ? cluster->count - 1 : SIZE_MAX;
 }
 
@@ -124,17 +124,17 @@ static void pause_ask(struct cluster_ask *ask)
 static void record_failure(struct cluster_ask *ask, const struct http_response *response)
 {
     char *sentence = ask->cause;
-    struct json_object body = {0};
+    struct json_object body = {};
     struct text reason = response->body;
 
-    if (response->failure != NULL) {
+    if (response->failure != nullptr) {
         ask->last_failure = *response->failure;
         text_copy(sentence, sizeof ask->cause, text_of(response->failure->words));
         return;
     }
-    if (json_object_read(&body, response->body, NULL) == 0) {
+    if (json_object_read(&body, response->body, nullptr) == 0) {
         const struct json_member *error = json_object_get(&body, "error");
-        if (error != NULL && !text_has_control(error->text)) {
+        if (error != nullptr && !text_has_control(error->text)) {
             reason = error->text;
         }
     }
@@ -217,7 +217,7 @@ void http_cluster_ask(struct http_cluster *cluster, struct cluster_ask *ask, con
     ask->path = path;
     ask->tries = ask->redirects = 0;
     ask->maybe_done = false;
-    ask->last_failure = (struct error){0};
+    ask->last_failure = (struct error){};
     ask->cause[0] = '\0';
     ask->started_ns = uv_hrtime();
     ask->timeout_ms = timeout_ms;
@@ -287,13 +287,13 @@ void http_cluster_close(struct http_cluster *cluster)
     struct deadline *paused;
 
     cluster->closing = true;
-    while ((paused = alarm_first(&cluster->pauses)) != NULL) {
+    while ((paused = alarm_first(&cluster->pauses)) != nullptr) {
         give_up(container_of(paused, struct cluster_ask, pause));
     }
     for (size_t i = 0; i < cluster->count; i++) {
         http_client_close(&cluster->targets[i]);
     }
-    uv_close((uv_handle_t *)&cluster->pauses.timer, NULL);
+    uv_close((uv_handle_t *)&cluster->pauses.timer, nullptr);
 }
 
 void http_cluster_free(struct http_cluster *cluster)

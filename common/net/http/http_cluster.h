@@ -26,9 +26,9 @@ struct http_cluster {
 struct cluster_answer {
     int status;                /* a proposer's HTTP status; 503 or 504 if none answered in time */
     struct text body;          /* the proposer's JSON; absent if `error` is set */
-    const struct error *error; /* NULL if a proposer answered */
+    const struct error *error; /* nullptr if a proposer answered */
     const char *cause;         /* with `error`: only why the last attempt failed; may be empty */
-    const char *proposer;      /* the address of the proposer that answered, or NULL */
+    const char *proposer;      /* the address of the proposer that answered, or nullptr */
     unsigned tries;
     uint64_t latency_us;
 };

@@ -23,13 +23,13 @@ struct text http_header_get(struct text headers, const char *name)
     for (size_t at = 0; at + length < headers.length;) {
         const char *line = headers.bytes + at;
         const char *end = memchr(line, '\n', headers.length - at);
-        size_t line_length = end != NULL ? (size_t)(end - line) : headers.length - at;
+        size_t line_length = end != nullptr ? (size_t)(end - line) : headers.length - at;
         if (line_length > length && line[length] == ':' && strncasecmp(line, name, length) == 0) {
             return text_trim((struct text){line + length + 1, line_length - length - 1});
         }
         at += line_length + 1;
     }
-    return (struct text){0};
+    return (struct text){};
 }
 
 bool http_is_cross_site(struct text headers, struct text method)
@@ -54,5 +54,5 @@ bool http_is_from_browser(struct text headers)
 {
     struct text agent = http_header_get(headers, "user-agent");
 
-    return text_skip(&agent, "Mozilla/") || http_header_get(headers, "origin").bytes != NULL;
+    return text_skip(&agent, "Mozilla/") || http_header_get(headers, "origin").bytes != nullptr;
 }

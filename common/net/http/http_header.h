@@ -11,7 +11,7 @@
 int http_header_end_name(llhttp_t *parser);
 int http_header_end_value(llhttp_t *parser);
 
-/* The trimmed value of the first header of that name, in any letter case. Its bytes are NULL if there is
+/* The trimmed value of the first header of that name, in any letter case. Its bytes are nullptr if there is
  * none. */
 struct text http_header_get(struct text headers, const char *name);
 

@@ -28,14 +28,14 @@ struct http_connection {
     struct http_server *server;
     struct http_exchange *exchanges; /* a list, in the order of their requests */
     size_t exchange_count;
-    struct http_exchange *parsing; /* the incomplete request, or NULL; it is not in the list yet */
+    struct http_exchange *parsing; /* the incomplete request, or nullptr; it is not in the list yet */
     uint64_t since_ms;             /* tcp_time_ms when `parsing` began, or the last request ended */
     bool used;                     /* at least one request has begun */
     bool last;                     /* no more requests are read; the connection closes after its replies */
 };
 
 struct http_exchange {
-    struct http_connection *connection; /* NULL once the connection is lost */
+    struct http_connection *connection; /* nullptr once the connection is lost */
     struct http_exchange *prev, *next;
     bool with_owner;
 
@@ -87,7 +87,7 @@ static void detach(struct http_exchange *exchange)
 {
     free_request(exchange);
     exchange->connection->server->reply_bytes -= exchange->reply.length;
-    exchange->connection = NULL;
+    exchange->connection = nullptr;
     if (!exchange->with_owner) {
         free_exchange(exchange);
     }
@@ -102,7 +102,7 @@ static void dispatch(struct http_exchange *exchange, struct text method)
 
     if (text_skip(&target, "http://")) { /* the absolute form: "http://host:80/path" */
         const char *slash = memchr(target.bytes, '/', target.length);
-        if (slash == NULL) {
+        if (slash == nullptr) {
             target = text_of("/");
         } else {
             target = (struct text){slash, target.length - (size_t)(slash - target.bytes)};
@@ -139,10 +139,10 @@ void http_add_header(struct http_exchange *exchange, const char *name, struct te
  * LC_TIME. */
 static const char *date_of(struct http_server *server)
 {
-    time_t now = time(NULL);
+    time_t now = time(nullptr);
     struct tm day;
 
-    if (server->date_s != now && gmtime_r(&now, &day) != NULL) {
+    if (server->date_s != now && gmtime_r(&now, &day) != nullptr) {
         strftime(server->date, sizeof server->date, "%a, %d %b %Y %H:%M:%S GMT", &day);
         server->date_s = now;
     }
@@ -166,7 +166,7 @@ static void write_head(struct http_exchange *exchange, enum http_status status, 
 {
     struct http_server *server = exchange->connection->server;
     struct buffer *out = &exchange->reply;
-    bool closes = !exchange->keeps_alive || (server->tcp.closing && exchange->next == NULL);
+    bool closes = !exchange->keeps_alive || (server->tcp.closing && exchange->next == nullptr);
 
     buffer_reserve(out, HEAD_SIZE + exchange->added.length + length); /* one allocation */
     buffer_add_string(out, "HTTP/1.1 ");
@@ -191,7 +191,7 @@ void http_reply(struct http_exchange *exchange, enum http_status status, const c
     struct http_connection *connection = exchange->connection;
 
     exchange->with_owner = false;
-    if (connection == NULL) {
+    if (connection == nullptr) {
         free_exchange(exchange);
         return;
     }
@@ -211,7 +211,7 @@ void http_reply(struct http_exchange *exchange, enum http_status status, const c
 
 void http_fail(struct http_exchange *exchange, enum http_status status, const char *sentence)
 {
-    struct buffer body = {0};
+    struct buffer body = {};
 
     json_add_string(&body, "{\"error\":", text_of(sentence));
     buffer_add_string(&body, "}\n");
@@ -231,14 +231,14 @@ static void enqueue_request(struct http_connection *connection)
 {
     DL_APPEND(connection->exchanges, connection->parsing);
     connection->exchange_count++;
-    connection->parsing = NULL;
+    connection->parsing = nullptr;
     connection->since_ms = tcp_time_ms(connection->tcp.hub);
 }
 
 /* Answers the incomplete request with an error, and reads no further requests. */
 static int refuse(struct http_connection *connection, enum http_status status, const char *sentence)
 {
-    if (connection->parsing == NULL) {
+    if (connection->parsing == nullptr) {
         begin_exchange(connection);
     }
     struct http_exchange *exchange = connection->parsing;
@@ -308,13 +308,13 @@ static int on_headers_complete(llhttp_t *parser)
     if (parser->http_major != 1) {
         return refuse(connection, HTTP_BAD_REQUEST, "only HTTP/1.1 and HTTP/1.0 are supported");
     }
-    if (parser->http_minor != 0 && http_header_get(headers, "host").bytes == NULL) {
+    if (parser->http_minor != 0 && http_header_get(headers, "host").bytes == nullptr) {
         return refuse(connection, HTTP_BAD_REQUEST, "the Host header is missing");
     }
     if (!is_chunked && parser->content_length > HTTP_BODY_MAX) {
         return refuse(connection, HTTP_CONTENT_TOO_LARGE, "the body is longer than 1 MiB");
     }
-    if (http_header_get(headers, "expect").bytes != NULL) {
+    if (http_header_get(headers, "expect").bytes != nullptr) {
         connection->parsing->expects = is_chunked || parser->content_length > 0;
         tcp_touch(&connection->tcp);
     }
@@ -370,7 +370,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
     llhttp_t *parser = &connection->parser;
 
     if (connection->last) {
-        return NULL; /* ignore bytes after the last request */
+        return nullptr; /* ignore bytes after the last request */
     }
     llhttp_errno_t code = llhttp_execute(parser, bytes, length);
     while (code == HPE_PAUSED_UPGRADE && !connection->last) {
@@ -383,7 +383,7 @@ static const char *read_bytes(struct tcp_connection *tcp, const char *bytes, siz
         refuse(connection, HTTP_BAD_REQUEST, "this is not an HTTP/1.1 request");
     }
     pause_if_full(tcp);
-    return NULL;
+    return nullptr;
 }
 
 /* Removes the first exchange, after its reply was sent or the connection was lost. */
@@ -401,7 +401,7 @@ static void collect(struct tcp_connection *tcp, struct buffer *output)
     struct http_connection *connection = connection_of(tcp);
     struct http_exchange *exchange = connection->exchanges;
 
-    while (exchange != NULL && exchange->reply.length > 0 && output->length < TCP_OUTPUT_SIZE) {
+    while (exchange != nullptr && exchange->reply.length > 0 && output->length < TCP_OUTPUT_SIZE) {
         size_t length = MIN(exchange->reply.length - exchange->taken, TCP_OUTPUT_SIZE);
 
         buffer_add(output, exchange->reply.bytes + exchange->taken, length);
@@ -411,7 +411,7 @@ static void collect(struct tcp_connection *tcp, struct buffer *output)
         }
         exchange = connection->exchanges;
     }
-    if (exchange == NULL && connection->parsing != NULL && connection->parsing->expects) {
+    if (exchange == nullptr && connection->parsing != nullptr && connection->parsing->expects) {
         connection->parsing->expects = false;
         buffer_add_string(output, "HTTP/1.1 100 Continue\r\n\r\n");
     }
@@ -420,7 +420,7 @@ static void collect(struct tcp_connection *tcp, struct buffer *output)
 static bool is_done(struct tcp_connection *tcp)
 {
     const struct http_connection *connection = connection_of(tcp);
-    return connection->last && connection->exchanges == NULL;
+    return connection->last && connection->exchanges == nullptr;
 }
 
 /* A client that closes its sending side still gets its replies. */
@@ -429,7 +429,7 @@ static bool on_end(struct tcp_connection *tcp)
     struct http_connection *connection = connection_of(tcp);
 
     connection->last = true;
-    return connection->exchanges != NULL;
+    return connection->exchanges != nullptr;
 }
 
 static void on_lost(struct tcp_connection *tcp, const char *why)
@@ -437,11 +437,11 @@ static void on_lost(struct tcp_connection *tcp, const char *why)
     struct http_connection *connection = connection_of(tcp);
 
     (void)why; /* clients disconnect often, so this is not logged */
-    if (connection->parsing != NULL) {
+    if (connection->parsing != nullptr) {
         detach(connection->parsing);
-        connection->parsing = NULL;
+        connection->parsing = nullptr;
     }
-    while (connection->exchanges != NULL) {
+    while (connection->exchanges != nullptr) {
         remove_first(connection);
     }
 }
@@ -461,11 +461,12 @@ static void check_timeouts(struct tcp_connection *tcp, uint64_t now_ms)
     uint64_t elapsed_ms = now_ms - connection->since_ms;
     uint64_t idle_max_ms = connection->used ? IDLE_MS : REQUEST_MS;
     bool is_stalled = tcp->state == TCP_WRITING && now_ms - tcp->progress_ms >= STALL_MS;
-    bool is_idle = tcp->state != TCP_WRITING && connection->exchanges == NULL && connection->parsing == NULL;
+    bool is_idle =
+        tcp->state != TCP_WRITING && connection->exchanges == nullptr && connection->parsing == nullptr;
 
     if (is_stalled || (is_idle && elapsed_ms >= idle_max_ms)) {
         tcp_close(tcp);
-    } else if (connection->parsing != NULL && elapsed_ms >= REQUEST_MS) {
+    } else if (connection->parsing != nullptr && elapsed_ms >= REQUEST_MS) {
         refuse(connection, HTTP_REQUEST_TIMEOUT, "the request was incomplete after 10 seconds");
     }
 }
@@ -474,7 +475,7 @@ static void drain(struct tcp_connection *tcp)
 {
     struct http_connection *connection = connection_of(tcp);
 
-    if (connection->parsing == NULL) {
+    if (connection->parsing == nullptr) {
         connection->last = true;
         tcp_touch(tcp);
     }
@@ -486,7 +487,7 @@ static void on_hub_closed(struct tcp_hub *hub)
 {
     struct http_server *server = container_of(hub, struct http_server, tcp);
 
-    if (server->on_closed != NULL) {
+    if (server->on_closed != nullptr) {
         server->on_closed(server);
     }
 }
@@ -547,12 +548,12 @@ struct text http_query_find(struct text query, const char *name)
             return value;
         }
     }
-    return text_of(NULL);
+    return text_of(nullptr);
 }
 
 bool http_query_get(struct text query, const char *name, struct buffer *out)
 {
     struct text value = http_query_find(query, name);
 
-    return value.bytes != NULL && http_decode(value, true, out);
+    return value.bytes != nullptr && http_decode(value, true, out);
 }

@@ -17,7 +17,7 @@ struct http_exchange;
 struct http_request {
     struct text method;  /* "POST" */
     struct text path;    /* "/instance/7", still percent-encoded */
-    struct text query;   /* "wait=decided", without the question mark; NULL bytes if there is none */
+    struct text query;   /* "wait=decided", without the question mark; nullptr bytes if there is none */
     struct text host;    /* the header Host: "192.168.0.10:8001"; may be empty */
     struct text headers; /* for http_header_get */
     struct text body;
@@ -30,7 +30,7 @@ struct http_server {
     /* Called for each complete request. The owner must call http_reply or http_fail exactly once, now or
      * later, even if the client has disconnected. */
     void (*on_request)(struct http_server *, struct http_exchange *, const struct http_request *);
-    void (*on_closed)(struct http_server *); /* called after http_server_close; may be NULL */
+    void (*on_closed)(struct http_server *); /* called after http_server_close; may be nullptr */
 
     /* Private. */
 
@@ -53,7 +53,7 @@ void http_fail(struct http_exchange *exchange, enum http_status status, const ch
 /* Adds a header; call it before the answer. A header with a control character in its value is left out. */
 void http_add_header(struct http_exchange *exchange, const char *name, struct text value);
 
-/* The first parameter `name`, not decoded. It has NULL bytes if it is absent. */
+/* The first parameter `name`, not decoded. It has nullptr bytes if it is absent. */
 struct text http_query_find(struct text query, const char *name);
 
 /* Appends the decoded value of the first parameter `name` to `out`. Returns false if that parameter is absent

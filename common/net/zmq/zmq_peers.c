@@ -29,7 +29,7 @@ struct zmq_peer {
     struct target target;
     uv_timer_t tick;
 
-    struct target_lookup *lookup; /* NULL between look-ups */
+    struct target_lookup *lookup; /* nullptr between look-ups */
     uint64_t lookup_at_ms;        /* when the next look-up starts; UINT64_MAX if none is due */
     uint64_t lookup_delay_ms;
 
@@ -51,7 +51,7 @@ struct endpoint {
 static struct endpoint current_endpoint(const struct zmq_peer *peer)
 {
     struct endpoint endpoint;
-    bool is_ipv6 = strchr(peer->current.host, ':') != NULL;
+    bool is_ipv6 = strchr(peer->current.host, ':') != nullptr;
 
     snprintf(endpoint.text, sizeof endpoint.text, is_ipv6 ? "tcp://[%s]:%u" : "tcp://%s:%u",
              peer->current.host, (unsigned)peer->target.port);
@@ -106,11 +106,11 @@ void zmq_peers_watch(struct zmq_peers *peers)
     const int unlimited = 0; /* a full queue of events would block the I/O thread */
     char name[sizeof "inproc://" + UUID_LENGTH];
 
-    if (peers->monitor != NULL) {
+    if (peers->monitor != nullptr) {
         return;
     }
     peers->monitor = zmq_socket(peers->context, ZMQ_PAIR);
-    if (peers->monitor == NULL) {
+    if (peers->monitor == nullptr) {
         return; /* out of sockets: the first address must do */
     }
     snprintf(name, sizeof name, "inproc://%s", uuid_new().text);
@@ -121,7 +121,7 @@ void zmq_peers_watch(struct zmq_peers *peers)
 
 static void note_attempt(struct zmq_peers *peers, const char *endpoint, bool failed)
 {
-    for (struct zmq_peer *peer = peers->list; peer != NULL; peer = peer->next) {
+    for (struct zmq_peer *peer = peers->list; peer != nullptr; peer = peer->next) {
         if (is_current_endpoint(peer, endpoint)) {
             peer->failed = failed;
         }
@@ -133,8 +133,8 @@ static void read_events(struct zmq_peers *peers)
 {
     uint16_t type;
 
-    while (peers->monitor != NULL && zmq_recv(peers->monitor, &type, sizeof type, ZMQ_DONTWAIT) >= 0) {
-        struct endpoint endpoint = {0};
+    while (peers->monitor != nullptr && zmq_recv(peers->monitor, &type, sizeof type, ZMQ_DONTWAIT) >= 0) {
+        struct endpoint endpoint = {};
         (void)zmq_recv(peers->monitor, endpoint.text, sizeof endpoint.text - 1, ZMQ_DONTWAIT);
         if (type == ZMQ_EVENT_ACCEPTED) {
             peers->connections.accepted++;
@@ -226,22 +226,22 @@ static void replace_addresses(struct zmq_peer *peer, const struct addrinfo *addr
     char host[TARGET_HOST_MAX];
 
     peer->address_count = 0;
-    for (const struct addrinfo *each = addresses; each != NULL; each = each->ai_next) {
-        if (getnameinfo(each->ai_addr, each->ai_addrlen, host, sizeof host, NULL, 0, NI_NUMERICHOST) == 0) {
+    for (const struct addrinfo *each = addresses; each != nullptr; each = each->ai_next) {
+        if (getnameinfo(each->ai_addr, each->ai_addrlen, host, sizeof host, nullptr, 0, NI_NUMERICHOST) ==
+            0) {
             add_address(peer, host);
         }
     }
 }
 
-static void on_resolved(void *owner, struct addrinfo *addresses, const char *failure)
+static void on_resolved(void *owner, struct addrinfo *addresses, const char *)
 {
     struct zmq_peer *peer = owner;
 
-    (void)failure;
-    peer->lookup = NULL;
+    peer->lookup = nullptr;
     peer->lookup_delay_ms = MIN(2 * peer->lookup_delay_ms, LOOKUP_DELAY_MAX_MS);
     peer->lookup_at_ms = uv_now(peer->peers->loop) + peer->lookup_delay_ms;
-    if (addresses != NULL) {
+    if (addresses != nullptr) {
         replace_addresses(peer, addresses);
         uv_freeaddrinfo(addresses);
         choose_address(peer);
@@ -321,7 +321,7 @@ static void free_peer(struct zmq_peers *peers, struct zmq_peer *peer)
 
 void zmq_peers_remove(struct zmq_peers *peers, const char *authority)
 {
-    for (struct zmq_peer *peer = peers->list; peer != NULL; peer = peer->next) {
+    for (struct zmq_peer *peer = peers->list; peer != nullptr; peer = peer->next) {
         if (strcmp(peer->target.authority, authority) == 0) {
             disconnect(peer);
             free_peer(peers, peer);
@@ -332,13 +332,13 @@ void zmq_peers_remove(struct zmq_peers *peers, const char *authority)
 
 void zmq_peers_close(struct zmq_peers *peers)
 {
-    while (peers->list != NULL) {
+    while (peers->list != nullptr) {
         free_peer(peers, peers->list);
     }
-    if (peers->monitor != NULL) {
+    if (peers->monitor != nullptr) {
         /* Stop the events first: without a receiver, the next one would block the I/O thread. */
-        (void)zmq_socket_monitor(peers->socket, NULL, 0);
+        (void)zmq_socket_monitor(peers->socket, nullptr, 0);
         zmq_close(peers->monitor);
-        peers->monitor = NULL;
+        peers->monitor = nullptr;
     }
 }

@@ -35,7 +35,7 @@ struct zmq_peers {
     /* Private. */
 
     struct zmq_peer *list; /* owned */
-    void *monitor;         /* receives the socket's connect events; NULL until they are needed */
+    void *monitor;         /* receives the socket's connect events; nullptr until they are needed */
     bool tries_addresses;  /* a peer has several addresses */
     struct zmq_connections connections;
 };

@@ -82,7 +82,7 @@ static bool receive(struct zmq_socket *socket)
         return false;
     }
     zmq_frames_fn *callback = too_many || more ? socket->on_malformed : socket->on_message;
-    if (callback != NULL) {
+    if (callback != nullptr) {
         callback(socket, frames, count);
     }
     for (size_t i = 0; i < count; i++) {
@@ -173,7 +173,7 @@ static bool send_waiting(struct zmq_socket *socket)
 {
     const struct zmq_message *first = socket->waiting;
 
-    if (socket->closing || first == NULL || !(poll_events(socket) & ZMQ_POLLOUT) ||
+    if (socket->closing || first == nullptr || !(poll_events(socket) & ZMQ_POLLOUT) ||
         send_now(socket, first->frames, first->count) == EAGAIN) {
         return false;
     }
@@ -194,7 +194,8 @@ static bool run_turn(struct zmq_socket *socket)
         received++;
     }
     /* After EAGAIN, libzmq signals the next message on the descriptor. */
-    bool drained = received < ZMQ_TURN_MAX && !socket->closing && errno == EAGAIN && socket->waiting == NULL;
+    bool drained =
+        received < ZMQ_TURN_MAX && !socket->closing && errno == EAGAIN && socket->waiting == nullptr;
     while (sent < ZMQ_TURN_MAX && send_waiting(socket)) {
         sent++;
     }
@@ -203,7 +204,7 @@ static bool run_turn(struct zmq_socket *socket)
     }
     /* Read both events in one call: a second call could consume a signal that libzmq does not repeat. */
     int events = poll_events(socket);
-    return (events & ZMQ_POLLIN) || (socket->waiting != NULL && (events & ZMQ_POLLOUT));
+    return (events & ZMQ_POLLIN) || (socket->waiting != nullptr && (events & ZMQ_POLLOUT));
 }
 
 /* ---- the hub ---- */
@@ -212,7 +213,7 @@ int zmq_hub_open(struct zmq_hub *hub, uv_loop_t *loop, struct error *error)
 {
     program_raise_file_limit();
     *hub = (struct zmq_hub){.loop = loop, .context = zmq_ctx_new()};
-    if (hub->context == NULL) {
+    if (hub->context == nullptr) {
         return error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "cannot start ZeroMQ");
     }
     return 0;
@@ -229,7 +230,7 @@ void zmq_hub_close(struct zmq_hub *hub)
 {
     while (zmq_ctx_term(hub->context) != 0 && errno == EINTR) {
     }
-    hub->context = NULL;
+    hub->context = nullptr;
 }
 
 /* ---- opening ---- */
@@ -315,10 +316,8 @@ static void schedule_turn(struct zmq_socket *socket)
     uv_idle_start(&socket->turn, on_turn);
 }
 
-static void on_readable(uv_poll_t *handle, int status, int events)
+static void on_readable(uv_poll_t *handle, int, int)
 {
-    (void)status;
-    (void)events;
     schedule_turn(container_of(handle, struct zmq_socket, poll));
 }
 
@@ -359,14 +358,14 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
                                        .context = hub->context,
                                        .socket = socket->raw,
                                        .on_used = on_peers_used};
-    if (socket->raw != NULL && set_all(socket) == 0 && watch(socket)) {
+    if (socket->raw != nullptr && set_all(socket) == 0 && watch(socket)) {
         if (options->is_watched) {
             zmq_peers_watch(&socket->peers);
         }
         return 0;
     }
     error_set_because(error, ERROR_PROCESS, zmq_strerror(errno), "cannot create a ZeroMQ socket");
-    if (socket->raw != NULL) {
+    if (socket->raw != nullptr) {
         zmq_close(socket->raw);
     }
     return ERROR_PROCESS;
@@ -374,12 +373,12 @@ int zmq_socket_open(struct zmq_socket *socket, struct zmq_hub *hub, const struct
 
 /* ---- endpoints ---- */
 
-/* Returns the "host:port" of tcp://host:port, or NULL. */
+/* Returns the "host:port" of tcp://host:port, or nullptr. */
 static const char *address_of(const char *endpoint)
 {
     struct text rest = text_of(endpoint);
 
-    return rest.length < ZMQ_ENDPOINT_LENGTH && text_skip(&rest, "tcp://") ? rest.bytes : NULL;
+    return rest.length < ZMQ_ENDPOINT_LENGTH && text_skip(&rest, "tcp://") ? rest.bytes : nullptr;
 }
 
 /* `reason` is libzmq's errno. */
@@ -402,7 +401,7 @@ static bool is_port(const char *text)
 
 int zmq_socket_bind(struct zmq_socket *socket, const char *endpoint, struct error *error)
 {
-    if (address_of(endpoint) == NULL || !is_port(strrchr(endpoint, ':') + 1)) {
+    if (address_of(endpoint) == nullptr || !is_port(strrchr(endpoint, ':') + 1)) {
         return refuse_endpoint(endpoint, EINVAL, error);
     }
     schedule_turn(socket);
@@ -419,14 +418,14 @@ unsigned zmq_socket_port(const struct zmq_socket *socket)
 
     (void)zmq_getsockopt(socket->raw, ZMQ_LAST_ENDPOINT, endpoint, &size);
     const char *colon = strrchr(endpoint, ':');
-    return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
+    return colon != nullptr ? (unsigned)strtoul(colon + 1, nullptr, 10) : 0;
 }
 
 int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct error *error)
 {
     struct target target;
 
-    if (address_of(endpoint) == NULL || target_read(&target, address_of(endpoint), NULL) != 0) {
+    if (address_of(endpoint) == nullptr || target_read(&target, address_of(endpoint), nullptr) != 0) {
         return refuse_endpoint(endpoint, EINVAL, error);
     }
     int reason = zmq_peers_add(&socket->peers, &target);
@@ -438,7 +437,7 @@ int zmq_socket_connect(struct zmq_socket *socket, const char *endpoint, struct e
 
 void zmq_socket_disconnect(struct zmq_socket *socket, const char *endpoint)
 {
-    if (address_of(endpoint) != NULL) {
+    if (address_of(endpoint) != nullptr) {
         zmq_peers_remove(&socket->peers, address_of(endpoint));
     }
 }
@@ -457,7 +456,7 @@ struct zmq_connections zmq_socket_connections(struct zmq_socket *socket)
 static void on_handles_closed(struct closing *handles)
 {
     struct zmq_socket *socket = container_of(handles, struct zmq_socket, handles);
-    if (socket->on_closed != NULL) {
+    if (socket->on_closed != nullptr) {
         socket->on_closed(socket);
     }
 }
@@ -468,7 +467,7 @@ void zmq_socket_close(struct zmq_socket *socket)
         return;
     }
     socket->closing = true;
-    while (socket->waiting != NULL) {
+    while (socket->waiting != nullptr) {
         forget_first(socket);
     }
     zmq_peers_close(&socket->peers);
@@ -477,7 +476,7 @@ void zmq_socket_close(struct zmq_socket *socket)
     closing_add(&socket->handles, (uv_handle_t *)&socket->poll);
     closing_add(&socket->handles, (uv_handle_t *)&socket->turn);
     zmq_close(socket->raw);
-    socket->raw = NULL;
+    socket->raw = nullptr;
 }
 
 /* ---- messages ---- */
@@ -507,7 +506,7 @@ int zmq_socket_send(struct zmq_socket *socket, const struct text *frames, size_t
         return error_set(error, ERROR_NETWORK, "the peer has disconnected");
     }
     schedule_turn(socket);
-    int status = socket->waiting == NULL ? send_now(socket, frames, count) : EAGAIN;
+    int status = socket->waiting == nullptr ? send_now(socket, frames, count) : EAGAIN;
     if (status == 0) {
         return 0;
     }

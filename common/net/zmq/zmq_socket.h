@@ -56,12 +56,12 @@ typedef void zmq_frames_fn(struct zmq_socket *, const struct text *frames, size_
 struct zmq_socket {
     struct zmq_hub *hub;
     struct zmq_options options;
-    void *raw; /* libzmq's socket; NULL once it is closed */
+    void *raw; /* libzmq's socket; nullptr once it is closed */
     /* ZMQ_PUB, ZMQ_XPUB: how often a subscriber's queue was full. The owner may reset it. */
     uint64_t overflows;
     bool closing;
 
-    /* Each callback may be NULL. */
+    /* Each callback may be nullptr. */
     zmq_frames_fn *on_message;
     zmq_frames_fn *on_malformed;            /* gets the first ZMQ_FRAMES_MAX frames of a longer message */
     void (*on_closed)(struct zmq_socket *); /* may free the socket */

@@ -15,7 +15,7 @@ struct text body_member(struct text json, const char *name)
             }
         }
     }
-    return (struct text){0};
+    return (struct text){};
 }
 
 static bool is_string(struct text json)
@@ -30,12 +30,12 @@ static struct text between_quotes(struct text string)
 
 const struct symbol *body_string(struct text json)
 {
-    struct buffer decoded = {0};
+    struct buffer decoded = {};
 
     if (!is_string(json)) {
-        return NULL;
+        return nullptr;
     }
-    if (memchr(json.bytes, '\\', json.length) == NULL) {
+    if (memchr(json.bytes, '\\', json.length) == nullptr) {
         return symbol_of(between_quotes(json));
     }
     json_scan_decode(between_quotes(json), &decoded);
@@ -63,7 +63,7 @@ int body_items(struct text json, struct text *items, int most)
 
 void body_show_text(struct buffer *out, struct text text, size_t columns)
 {
-    struct buffer copy = {0};
+    struct buffer copy = {};
 
     for (size_t i = 0; i < text.length; i++) {
         bool is_blank = text.bytes[i] == '\0' || text.bytes[i] == '\t' || text.bytes[i] == '\n';
@@ -84,7 +84,7 @@ void body_show_text(struct buffer *out, struct text text, size_t columns)
 static void show_string(struct buffer *out, struct text json)
 {
     struct text content = symbol_text(body_string(json));
-    bool needs_quotes = content.length == 0 || memchr(content.bytes, ' ', content.length) != NULL;
+    bool needs_quotes = content.length == 0 || memchr(content.bytes, ' ', content.length) != nullptr;
 
     buffer_add_string(out, needs_quotes ? "\"" : "");
     body_show_text(out, content, SIZE_MAX);
@@ -102,7 +102,7 @@ static void show_members(struct buffer *out, struct text json, const char *omitt
 
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &value)) {
-        if (omitted != NULL && text_is(name, omitted)) {
+        if (omitted != nullptr && text_is(name, omitted)) {
             continue;
         }
         buffer_add_string(out, first ? "" : " ");
@@ -129,7 +129,7 @@ static void show_items(struct buffer *out, struct text json)
 static struct text unwrap(struct text json)
 {
     struct text rest = json;
-    bool is_wrapped = text_skip(&rest, "{\"$\":") && body_member(json, "value").bytes != NULL;
+    bool is_wrapped = text_skip(&rest, "{\"$\":") && body_member(json, "value").bytes != nullptr;
 
     return is_wrapped ? body_member(json, "value") : json;
 }
@@ -145,7 +145,7 @@ static void show_value(struct buffer *out, struct text json)
         buffer_add_char(out, ']');
     } else if (json.bytes[0] == '{') {
         buffer_add_char(out, '{');
-        show_members(out, json, NULL, true);
+        show_members(out, json, nullptr, true);
         buffer_add_char(out, '}');
     } else {
         buffer_add_text(out, json);
@@ -161,7 +161,7 @@ void body_show(struct buffer *out, struct text json)
         show_string(out, type);
         show_members(out, json, "type", false);
     } else if (json.bytes[0] == '{') {
-        show_members(out, json, NULL, true);
+        show_members(out, json, nullptr, true);
     } else {
         show_value(out, json);
     }
@@ -169,7 +169,7 @@ void body_show(struct buffer *out, struct text json)
 
 const char *body_shown(const struct symbol *json)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     body_show(&shown, symbol_text(json));
     return symbol_take(&shown)->string;
@@ -177,7 +177,7 @@ const char *body_shown(const struct symbol *json)
 
 const char *body_shown_text(struct text text, size_t columns)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     body_show_text(&shown, text, columns);
     return symbol_take(&shown)->string;

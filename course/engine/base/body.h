@@ -4,10 +4,11 @@
 
 #include "course/engine/base/symbol.h"
 
-/* The JSON text of an object's member. Its `bytes` are NULL if there is none, or if `json` is no object. */
+/* The JSON text of an object's member. Its `bytes` are nullptr if there is none, or if `json` is no object.
+ */
 struct text body_member(struct text json, const char *name);
 
-/* The content of a JSON string; NULL for any other value. */
+/* The content of a JSON string; nullptr for any other value. */
 const struct symbol *body_string(struct text json);
 
 /* Splits a JSON array, which may be invalid, and stores its first `most` items. Returns the number of all

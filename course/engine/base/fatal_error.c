@@ -11,7 +11,7 @@ struct error *fatal_error_blame(struct fatal_error *fatal_error, enum blame blam
 {
     assert(blame != BLAME_NONE);
     if (fatal_error->blame != BLAME_NONE) {
-        return NULL;
+        return nullptr;
     }
     fatal_error->blame = blame;
     return &fatal_error->error;
@@ -35,5 +35,5 @@ void fatal_error_quote(struct fatal_error *fatal_error, struct text output)
 void fatal_error_free(struct fatal_error *fatal_error)
 {
     buffer_free(&fatal_error->details);
-    *fatal_error = (struct fatal_error){0};
+    *fatal_error = (struct fatal_error){};
 }

@@ -22,7 +22,8 @@ struct fatal_error {
 };
 
 /* Takes the blame, and returns the error for the caller to fill. After an earlier fatal error it returns
- * NULL, which error_set accepts:  error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_FILE, …) */
+ * nullptr, which error_set accepts:  error_set(fatal_error_blame(fatal_error, BLAME_MACHINE), ERROR_FILE, …)
+ */
 struct error *fatal_error_blame(struct fatal_error *fatal_error, enum blame blame);
 
 /* Adds the first lines of a program's output to the details. */

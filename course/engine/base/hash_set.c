@@ -49,5 +49,5 @@ bool hash_set_add(struct hash_set *set, uint64_t hash)
 void hash_set_free(struct hash_set *set)
 {
     free(set->entries);
-    *set = (struct hash_set){0};
+    *set = (struct hash_set){};
 }

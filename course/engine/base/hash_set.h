@@ -2,7 +2,6 @@
 #ifndef ORDEM_ENGINE_HASH_SET_H
 #define ORDEM_ENGINE_HASH_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,7 @@ static int slashes_of_root(const char *path)
 const char *relative_path(const char *from, const char *to)
 {
     const char *up = PATH_OF("%s/", from);
-    struct buffer path = {0};
+    struct buffer path = {};
     size_t common = 0;
     int common_slashes = 0;
 

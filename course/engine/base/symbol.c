@@ -34,7 +34,7 @@ const struct symbol *symbol_of(struct text text)
     while (atomic_flag_test_and_set_explicit(&is_locked, memory_order_acquire)) {
     }
     struct symbol *symbol = table_get(&symbols, hash);
-    if (symbol == NULL) {
+    if (symbol == nullptr) {
         symbol = memory_new(sizeof *symbol + text.length + 1);
         symbol->hash = hash;
         symbol->length = text.length;

@@ -29,10 +29,10 @@ static inline struct text symbol_text(const struct symbol *symbol)
 /* As STRING_OF, but the string lives until the process ends. */
 #define STRING_KEPT(...) symbol_of_string(STRING_OF(__VA_ARGS__))->string
 
-/* 0 for NULL. */
+/* 0 for nullptr. */
 static inline uint64_t symbol_hash(const struct symbol *symbol)
 {
-    return symbol != NULL ? symbol->hash : 0;
+    return symbol != nullptr ? symbol->hash : 0;
 }
 
 /* The hash that a symbol with this text has. */

@@ -13,7 +13,7 @@ static struct table_entry *find(const struct table *table, uint64_t key)
     size_t mask = table->capacity - 1;
     size_t at = key & mask;
 
-    while (table->entries[at].value != NULL && table->entries[at].key != key) {
+    while (table->entries[at].value != nullptr && table->entries[at].key != key) {
         at = (at + 1) & mask;
     }
     return &table->entries[at];
@@ -26,7 +26,7 @@ static void grow(struct table *table)
     table->capacity = old.capacity > 0 ? 2 * old.capacity : FIRST_CAPACITY;
     table->entries = memory_new_zeroed(table->capacity, sizeof *table->entries);
     for (size_t i = 0; i < old.capacity; i++) {
-        if (old.entries[i].value != NULL) {
+        if (old.entries[i].value != nullptr) {
             *find(table, old.entries[i].key) = old.entries[i];
         }
     }
@@ -35,7 +35,7 @@ static void grow(struct table *table)
 
 void *table_get(const struct table *table, uint64_t key)
 {
-    return table->capacity > 0 ? find(table, key)->value : NULL;
+    return table->capacity > 0 ? find(table, key)->value : nullptr;
 }
 
 void table_put(struct table *table, uint64_t key, void *value)
@@ -44,7 +44,7 @@ void table_put(struct table *table, uint64_t key, void *value)
         grow(table);
     }
     struct table_entry *entry = find(table, key);
-    assert(entry->value == NULL && value != NULL);
+    assert(entry->value == nullptr && value != nullptr);
     *entry = (struct table_entry){key, value};
     table->count++;
 }
@@ -55,5 +55,5 @@ void table_free(struct table *table)
         free(table->entries[i].value);
     }
     free(table->entries);
-    *table = (struct table){0};
+    *table = (struct table){};
 }

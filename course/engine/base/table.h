@@ -11,15 +11,15 @@
 struct table {
     struct table_entry {
         uint64_t key;
-        void *value; /* NULL in a free entry */
-    } * entries;
+        void *value; /* nullptr in a free entry */
+    } *entries;
     size_t count, capacity;
 };
 
-/* Returns NULL if the key is absent. */
+/* Returns nullptr if the key is absent. */
 void *table_get(const struct table *table, uint64_t key);
 
-/* Adds a key that is absent. `value` is not NULL. */
+/* Adds a key that is absent. `value` is not nullptr. */
 void table_put(struct table *table, uint64_t key, void *value);
 
 /* Frees the table, and each value with free(). The table is empty afterwards. */

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-/* Takes a mark from the start of the text, and returns its plain form; or NULL. */
+/* Takes a mark from the start of the text, and returns its plain form; or nullptr. */
 static const char *take_mark(struct text *text)
 {
     static const struct {
@@ -17,12 +17,12 @@ static const char *take_mark(struct text *text)
             return marks[i].plain;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void terminal_print(FILE *stream, const char *text)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     if (!text_is(text_of(getenv(TERMINAL_MARKS_VARIABLE)), "plain")) {
         fputs(text, stream);
@@ -30,7 +30,7 @@ void terminal_print(FILE *stream, const char *text)
     }
     for (struct text rest = text_of(text); rest.length > 0;) {
         const char *plain = take_mark(&rest);
-        if (plain != NULL) {
+        if (plain != nullptr) {
             buffer_add_string(&out, plain);
         } else {
             buffer_add_char(&out, rest.bytes[0]);
@@ -43,7 +43,7 @@ void terminal_print(FILE *stream, const char *text)
 
 void terminal_print_paragraph(const char *head, const char *text)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     wrap_paragraph(&out, head, text);
     terminal_print(stdout, buffer_string(&out));

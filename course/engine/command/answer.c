@@ -19,7 +19,7 @@ const char *exercise_level_remark(const struct evaluation *evaluation, const str
 {
     const struct exercise *exercise = evaluation->harness.exercise;
     enum level_outcome outcome = evaluation->outcomes[level];
-    int obstacle = score != NULL ? score_find_obstacle(score, exercise, level) : -1;
+    int obstacle = score != nullptr ? score_find_obstacle(score, exercise, level) : -1;
 
     if (outcome == LEVEL_TOO_SLOW) {
         return STRING_KEPT(" (%s)", _("the nodes wait for too many steps"));
@@ -54,10 +54,10 @@ static void print_level(const struct evaluation *evaluation, const struct score 
     const struct exercise *exercise = evaluation->harness.exercise;
     const struct exercise_level *level = &exercise->levels[index];
     const char *kind = level->is_challenge ? _("challenge: ") : "";
-    struct buffer columns = {0};
+    struct buffer columns = {};
 
     buffer_add_format(&columns, "%-*s  ", key_width, level->key);
-    if (score != NULL) {
+    if (score != nullptr) {
         add_points_column(&columns, score, exercise, index);
     }
     terminal_print_paragraph(STRING_OF("  %s %s", signs[evaluation->outcomes[index]],
@@ -126,13 +126,13 @@ static void print_failure(const struct exercise_answer *answer)
                                            level->key, trace->size));
     exercise_print_story(&answer->story);
     putchar('\n');
-    if (answer->diagram != NULL) {
+    if (answer->diagram != nullptr) {
         printf(_("The diagram: %s\nEvery step:  %s --again\n"), answer->diagram, answer->command);
     }
-    if (answer->scene != NULL) {
-        const char *lab = program_lab_for_live(NULL);
+    if (answer->scene != nullptr) {
+        const char *lab = program_lab_for_live(nullptr);
         printf(_("For lab live: %s\n"),
-               lab != NULL ? PATH_OF("%s live %s", lab, answer->scene) : answer->scene);
+               lab != nullptr ? PATH_OF("%s live %s", lab, answer->scene) : answer->scene);
     }
 }
 
@@ -158,7 +158,7 @@ static void word_complete_sizes(const struct level_result *result, struct buffer
 static void word_complete_levels(const struct evaluation *evaluation, struct buffer *out)
 {
     const struct exercise *exercise = evaluation->harness.exercise;
-    struct buffer sizes = {0};
+    struct buffer sizes = {};
 
     for (int level = 0; level < exercise->level_count; level++) {
         buffer_clear(&sizes);
@@ -178,7 +178,7 @@ static void print_pass(const struct exercise_answer *answer)
     const struct evaluation *evaluation = answer->evaluation;
     uint64_t runs = 0;
     uint64_t steps = 0;
-    struct buffer complete = {0};
+    struct buffer complete = {};
 
     for (int level = 0; level < LEVELS_MAX; level++) {
         if (evaluation->outcomes[level] == LEVEL_PASSES) {
@@ -280,10 +280,10 @@ static void print_score(const struct exercise_answer *answer)
 void exercise_answer_print(const struct exercise_answer *answer)
 {
     const struct evaluation *evaluation = answer->evaluation;
-    struct buffer remarks = {0};
+    struct buffer remarks = {};
 
     printf("%s: %s\n\n", wording_choose(evaluation->harness.exercise->title), answer->solution->main);
-    exercise_print_levels(evaluation, answer->has_score ? &answer->score : NULL);
+    exercise_print_levels(evaluation, answer->has_score ? &answer->score : nullptr);
     putchar('\n');
     if (answer->level >= 0) {
         print_failure(answer);
@@ -298,7 +298,7 @@ void exercise_answer_print(const struct exercise_answer *answer)
     }
     if (answer->has_score) {
         print_score(answer);
-    } else if (answer->points_file != NULL) {
+    } else if (answer->points_file != nullptr) {
         printf(_("\nThe points for each guarantee are in %s.\n"), answer->points_file);
     }
 }

@@ -15,12 +15,12 @@ struct exercise_answer {
 
     bool has_score;
     struct score score;
-    const char *points_file; /* has the points instead; or NULL */
+    const char *points_file; /* has the points instead; or nullptr */
 
     /* The failure whose story is told. Without one, `level` is -1. */
     int level, guarantee;
     struct story story;
-    const char *diagram, *scene; /* the files; NULL if one could not be written */
+    const char *diagram, *scene; /* the files; nullptr if one could not be written */
 };
 
 void exercise_answer_print(const struct exercise_answer *answer);
@@ -32,10 +32,10 @@ void exercise_answer_add_remarks(const struct exercise_answer *answer, struct bu
  * broken without demanding it, appends a line that says so. */
 void exercise_word_fifo_failure(const struct evaluation *evaluation, int guarantee, struct buffer *out);
 
-/* A line for each level, and below it one for each guarantee that it breaks. `score` may be NULL. */
+/* A line for each level, and below it one for each guarantee that it breaks. `score` may be nullptr. */
 void exercise_print_levels(const struct evaluation *evaluation, const struct score *score);
 
-/* The words after a level's title, such as " (needs queue)"; or "". `score` may be NULL. */
+/* The words after a level's title, such as " (needs queue)"; or "". `score` may be nullptr. */
 const char *exercise_level_remark(const struct evaluation *evaluation, const struct score *score, int level);
 
 /* The headline, a blank line, and the story. */

@@ -150,10 +150,10 @@ static void add_failure(struct buffer *out, const struct exercise_answer *answer
     json_add_int(out, ",\"nodes\":", trace->size);
     json_add_int(out, ",\"steps\":", (int64_t)answer->story.steps);
     json_add_string(out, ",\"story\":", buffer_text(&answer->story.lines));
-    if (answer->diagram != NULL) {
+    if (answer->diagram != nullptr) {
         add_name(out, ",\"diagram\":", answer->diagram);
     }
-    if (answer->scene != NULL) {
+    if (answer->scene != nullptr) {
         add_name(out, ",\"scene\":", answer->scene);
     }
     buffer_add_char(out, '}');
@@ -162,11 +162,11 @@ static void add_failure(struct buffer *out, const struct exercise_answer *answer
 void exercise_answer_print_json(const struct exercise_answer *answer)
 {
     const struct evaluation *evaluation = answer->evaluation;
-    struct buffer out = {0};
+    struct buffer out = {};
 
     json_add_string(&out, "{\"outcome\":", text_of(answer->passes ? "holds" : "violated"));
     add_name(&out, ",\"exercise\":", evaluation->harness.exercise->name);
-    if (evaluation->harness.exercise->algorithm != NULL) {
+    if (evaluation->harness.exercise->algorithm != nullptr) {
         add_name(&out, ",\"algorithm\":", evaluation->harness.exercise->algorithm);
     }
     add_name(&out, ",\"file\":", answer->solution->main);
@@ -192,7 +192,7 @@ void exercise_print_fatal_error_json(const struct fatal_error *fatal_error)
                                          [BLAME_MACHINE] = "machine",
                                          [BLAME_EXERCISE] = "exercise"};
     struct text details = buffer_text(&fatal_error->details);
-    struct buffer out = {0};
+    struct buffer out = {};
 
     json_add_string(&out, "{\"outcome\":\"unknown\",\"cause\":", text_of(causes[fatal_error->blame]));
     json_add_string(&out, ",\"error\":", text_of(fatal_error->error.text));

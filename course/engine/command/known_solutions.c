@@ -76,7 +76,7 @@ static bool read_claim(const struct exercise *exercise, const char *list, struct
 static int read_list(const struct exercise *exercise, const char *list, struct claim **claims, size_t *count,
                      struct error *error)
 {
-    struct buffer content = {0};
+    struct buffer content = {};
     size_t capacity = 0;
     int number = source_read(list, LIST_MAX, &content);
     int code = number != 0 ? error_set_errno(error, ERROR_CONFIG, number, "%s cannot be read", list) : 0;
@@ -123,7 +123,7 @@ static bool is_true(const struct claim *claim, const struct evaluation *evaluati
 static void print_outcome(struct evaluation *evaluation)
 {
     int level = evaluation_first_failure(evaluation);
-    struct story story = {0};
+    struct story story = {};
 
     if (level < 0) {
         terminal_print_paragraph("    ", _("It passes."));
@@ -246,7 +246,7 @@ static enum exercise_status try_lazy_program(const struct exercise *exercise, si
 /* Only warns: in a very simple exercise, such a program may be a right solution. */
 static void report_lazy_programs(const struct exercise *exercise, uint64_t seed)
 {
-    size_t counts[EXERCISE_NO_VERDICT + 1] = {0};
+    size_t counts[EXERCISE_NO_VERDICT + 1] = {};
 
     for (size_t i = 0; i < LAZY_PROGRAM_COUNT && counts[EXERCISE_NO_VERDICT] == 0; i++) {
         counts[try_lazy_program(exercise, i, seed)]++;
@@ -263,8 +263,8 @@ static void report_lazy_programs(const struct exercise *exercise, uint64_t seed)
 enum exercise_status exercise_check_solutions(const struct exercise *exercise, const char *list,
                                               uint64_t seed)
 {
-    size_t counts[EXERCISE_NO_VERDICT + 1] = {0};
-    struct claim *claims = NULL;
+    size_t counts[EXERCISE_NO_VERDICT + 1] = {};
+    struct claim *claims = nullptr;
     size_t count = 0;
     struct error error;
 
@@ -294,7 +294,7 @@ static bool is_right_in_python(const struct claim *claim)
 enum exercise_status exercise_check_mutants(const struct exercise *exercise, const char *list, uint64_t seed)
 {
     enum exercise_status status = EXERCISE_NO_VERDICT;
-    struct claim *claims = NULL;
+    struct claim *claims = nullptr;
     size_t count = 0;
     size_t first = 0;
     struct error error;

@@ -42,8 +42,8 @@ static void add_bodies(struct arguments *words, const struct exercise *exercise)
             const struct exercise_client *client = &level->clients[i];
             for (const struct script_item *item = client->script; item < client->script + client->length;
                  item++) {
-                if (item->awaited == NULL) {
-                    const struct symbol *body = request_make(&item->request, (struct request_variables){0});
+                if (item->awaited == nullptr) {
+                    const struct symbol *body = request_make(&item->request, (struct request_variables){});
                     arguments_add(words, LIST_OF(body->string));
                 }
             }
@@ -57,7 +57,7 @@ static void add_bodies(struct arguments *words, const struct exercise *exercise)
 static bool make_mutants(struct mutation *mutation)
 {
     const struct solution *solution = &mutation->solution;
-    struct arguments words = {0};
+    struct arguments words = {};
 
     arguments_add(&words,
                   LIST_OF("python3", "-S", "-B",
@@ -98,7 +98,7 @@ static bool mark_harmless(struct mutation *mutation, struct text name)
 static bool read_harmless(struct mutation *mutation, const char *path)
 {
     struct fatal_error *fatal_error = &mutation->fatal_error;
-    struct buffer content = {0};
+    struct buffer content = {};
     int number = source_read(path, HARMLESS_MAX, &content);
     struct text rest = buffer_text(&content);
     bool has_reason = false;
@@ -180,7 +180,7 @@ static enum exercise_status try_mutant(struct mutation *mutation, const struct m
 
 static enum exercise_status try_mutants(struct mutation *mutation, const char *harmless)
 {
-    size_t counts[EXERCISE_NO_VERDICT + 1] = {0};
+    size_t counts[EXERCISE_NO_VERDICT + 1] = {};
     size_t harmless_count = 0;
 
     for (size_t i = 0; i < mutation->count; i++) {

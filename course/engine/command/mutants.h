@@ -8,8 +8,8 @@
 
 #define HARMLESS_MUTANTS_FILE "harmless.txt"
 
-/* `files` is a solution in Python, and ends with NULL. The file `harmless`, which need not exist, names the
- * mutants that are not tried. The exercise passes if it refutes all others. */
+/* `files` is a solution in Python, and ends with nullptr. The file `harmless`, which need not exist, names
+ * the mutants that are not tried. The exercise passes if it refutes all others. */
 enum exercise_status exercise_try_mutants(const struct exercise *exercise, const char *const *files,
                                           const char *harmless, struct evaluation_options options);
 

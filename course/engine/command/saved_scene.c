@@ -11,8 +11,8 @@
 
 static bool copy_file(const char *from, const char *to)
 {
-    struct buffer content = {0};
-    bool is_copied = directory_make(FOLDER_OF(to), "", NULL) == 0 &&
+    struct buffer content = {};
+    bool is_copied = directory_make(FOLDER_OF(to), "", nullptr) == 0 &&
                      file_read(from, 4 * SOLUTION_FILE_MAX, &content) == 0 &&
                      file_replace(to, buffer_text(&content), 0666) == 0;
 
@@ -24,7 +24,7 @@ static bool copy_file(const char *from, const char *to)
 /* Copies the files that were built, and names the main one first. */
 static bool add_program(struct buffer *out, const struct solution *solution, const char *folder)
 {
-    bool is_copied = directory_remove(PATH_OF("%s/" PROGRAM_FOLDER, folder), NULL) == 0;
+    bool is_copied = directory_remove(PATH_OF("%s/" PROGRAM_FOLDER, folder), nullptr) == 0;
 
     buffer_add_format(out, "program %s/%s\n", PROGRAM_FOLDER, solution->main);
     for (size_t i = 0; is_copied && i < solution->file_count; i++) {
@@ -41,9 +41,9 @@ static bool add_program(struct buffer *out, const struct solution *solution, con
 bool exercise_scene_save(struct harness *harness, const struct solution *solution, const struct trace *trace,
                          int guarantee, const char *folder)
 {
-    struct world world = {0};
-    struct trace taken = {0};
-    struct buffer scene = {0};
+    struct world world = {};
+    struct trace taken = {};
+    struct buffer scene = {};
 
     replay_trace(&world, harness, trace, PATIENCE_NONE);
     replay_record(&world, &taken);

@@ -30,7 +30,7 @@ static void add_caption(struct buffer *out, const char *keyword, struct text cap
 /* True if a scene's line can name this type without mistaking it for something else. */
 static bool is_plain_type(const struct symbol *type)
 {
-    if (type == NULL) {
+    if (type == nullptr) {
         return false;
     }
     struct text name = symbol_text(type);
@@ -170,8 +170,8 @@ static void describe_move(const struct world *world, const struct move *move, st
 
 void exercise_scene_add_move(struct buffer *out, const struct world *world, const struct move *move)
 {
-    struct buffer caption = {0};
-    struct buffer lines = {0};
+    struct buffer caption = {};
+    struct buffer lines = {};
 
     describe_move(world, move, &caption, &lines);
     add_caption(out, "step", buffer_text(&caption));
@@ -223,9 +223,9 @@ static void take_ticks(struct world *world, const struct move *move, struct buff
 
 void exercise_scene_add_steps(struct buffer *out, struct harness *harness, const struct trace *taken)
 {
-    struct world world = {0};
-    struct buffer caption = {0};
-    struct buffer lines = {0};
+    struct world world = {};
+    struct buffer caption = {};
+    struct buffer lines = {};
 
     add_caption(out, "\nstep", text_of(_("The nodes start.")));
     world_begin(&world, harness, taken);
@@ -280,7 +280,7 @@ void exercise_scene_add_settings(struct buffer *out, const struct exercise *exer
     const struct exercise_level *level = &exercise->levels[trace->level];
 
     add_exercise(out, exercise, trace->size, folder);
-    if (exercise->algorithm != NULL) {
+    if (exercise->algorithm != nullptr) {
         buffer_add_format(out, "algorithm %s\n", exercise->algorithm);
     }
     buffer_add_format(out, "level %s\n", level->key);

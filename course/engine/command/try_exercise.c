@@ -22,7 +22,7 @@
 
 struct request {
     const char *exercise;
-    const char *const *files; /* ends with NULL */
+    const char *const *files; /* ends with nullptr */
     const char *algorithm, *level, *guarantee, *up_to;
     int64_t seed;
     bool is_again, is_complete, checks_solutions, tries_mutants, is_json, wants_help;
@@ -36,16 +36,16 @@ struct job {
     struct solution solution;
     struct evaluation evaluation;
     const char *folder;                       /* of the saved run and the diagram */
-    const struct exercise_listener *listener; /* may be NULL */
+    const struct exercise_listener *listener; /* may be nullptr */
 };
 
 void exercise_print_help(void)
 {
     char home[PATH_MAX];
-    struct buffer names = {0};
-    struct buffer lines = {0};
+    struct buffer names = {};
+    struct buffer lines = {};
 
-    if (exercise_find_home(home, NULL) == 0) {
+    if (exercise_find_home(home, nullptr) == 0) {
         exercise_list(home, &names);
     }
     wrap_paragraph(&lines, "  ", buffer_string(&names));
@@ -130,7 +130,7 @@ static void accept_backslashes(char *path)
     if (!PLATFORM_IS_WINDOWS && system_is_file(path)) {
         return;
     }
-    for (char *at = strchr(path, '\\'); at != NULL; at = strchr(at, '\\')) {
+    for (char *at = strchr(path, '\\'); at != nullptr; at = strchr(at, '\\')) {
         *at = '/';
     }
 }
@@ -138,17 +138,17 @@ static void accept_backslashes(char *path)
 static int read_arguments(struct request *request, int argc, char **argv, struct error *error)
 {
     static const struct option known[] = {
-        {"again", no_argument, NULL, 'a'},       {"algorithm", required_argument, NULL, 'A'},
-        {"all", no_argument, NULL, 'c'},         {"guarantee", required_argument, NULL, 'g'},
-        {"help", no_argument, NULL, 'h'},        {"json", no_argument, NULL, 'j'},
-        {"level", required_argument, NULL, 'l'}, {"mutants", no_argument, NULL, 'm'},
-        {"solutions", no_argument, NULL, 'o'},   {"seed", required_argument, NULL, 's'},
-        {"up-to", required_argument, NULL, 'u'}, {NULL},
+        {"again", no_argument, nullptr, 'a'},       {"algorithm", required_argument, nullptr, 'A'},
+        {"all", no_argument, nullptr, 'c'},         {"guarantee", required_argument, nullptr, 'g'},
+        {"help", no_argument, nullptr, 'h'},        {"json", no_argument, nullptr, 'j'},
+        {"level", required_argument, nullptr, 'l'}, {"mutants", no_argument, nullptr, 'm'},
+        {"solutions", no_argument, nullptr, 'o'},   {"seed", required_argument, nullptr, 's'},
+        {"up-to", required_argument, nullptr, 'u'}, {nullptr},
     };
 
     *request = (struct request){.seed = DEFAULT_SEED};
     optind = opterr = 0;
-    for (int letter; (letter = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
+    for (int letter; (letter = getopt_long(argc, argv, "h", known, nullptr)) != -1;) {
         if (read_option(request, letter, argv[optind - 1], error) != 0) {
             return ERROR_CONFIG;
         }
@@ -179,7 +179,7 @@ static int find_names(struct job *job, struct error *error)
     struct exercise *exercise = &job->exercise;
     const struct request *request = &job->request;
     /* The list solutions.txt is that of the exercise as it is. */
-    bool takes_default = request->algorithm == NULL && !request->checks_solutions;
+    bool takes_default = request->algorithm == nullptr && !request->checks_solutions;
 
     if (algorithm_apply(exercise, takes_default ? exercise->default_algorithm : request->algorithm, error) !=
             0 ||
@@ -187,13 +187,13 @@ static int find_names(struct job *job, struct error *error)
         return ERROR_CONFIG;
     }
     job->level = job->guarantee = -1;
-    if (request->level != NULL) {
+    if (request->level != nullptr) {
         job->level = exercise_read_level(exercise, "--level", text_of(request->level), error);
         if (job->level < 0) {
             return ERROR_CONFIG;
         }
     }
-    if (request->guarantee != NULL) {
+    if (request->guarantee != nullptr) {
         job->guarantee = exercise_read_guarantee(exercise, "--guarantee", text_of(request->guarantee), error);
         if (job->guarantee < 0) {
             return ERROR_CONFIG;
@@ -206,20 +206,20 @@ static int find_names(struct job *job, struct error *error)
 static const char *repeat_command(const struct request *request)
 {
     const char *own = getenv(EXERCISE_COMMAND_VARIABLE);
-    struct buffer out = {0};
+    struct buffer out = {};
 
-    if (own != NULL) {
+    if (own != nullptr) {
         buffer_add_string(&out, own);
     } else {
         argument_quote(system_program_name(), &out);
         buffer_add_string(&out, " try ");
         argument_quote(request->exercise, &out);
     }
-    for (const char *const *file = request->files; *file != NULL; file++) {
+    for (const char *const *file = request->files; *file != nullptr; file++) {
         buffer_add_char(&out, ' ');
         argument_quote(*file, &out);
     }
-    if (request->algorithm != NULL) {
+    if (request->algorithm != nullptr) {
         buffer_add_format(&out, " --algorithm %s", request->algorithm);
     }
     return symbol_take(&out)->string;
@@ -235,7 +235,7 @@ const char *exercise_runs_folder(void)
     return is_in_sources ? "build/runs" : "runs";
 }
 
-/* Returns the path, or NULL after a warning. */
+/* Returns the path, or nullptr after a warning. */
 static const char *save(const struct job *job, const char *name, struct buffer *content)
 {
     const char *path = symbol_of_string(PATH_OF("%s/%s", job->folder, name))->string;
@@ -250,12 +250,12 @@ static const char *save(const struct job *job, const char *name, struct buffer *
     if (code != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
     }
-    return code == 0 ? path : NULL;
+    return code == 0 ? path : nullptr;
 }
 
 static const char *save_diagram(const struct job *job, const struct story *story)
 {
-    struct buffer page = {0};
+    struct buffer page = {};
 
     diagram_write_page(&story->diagram, wording_choose(job->exercise.title), story->headline.bytes, &page);
     return save(job, "diagram.html", &page);
@@ -266,11 +266,11 @@ static void save_failure(struct job *job, struct exercise_answer *answer)
 {
     const struct trace *trace =
         &job->evaluation.levels[answer->level].counterexamples[answer->guarantee].trace;
-    struct buffer run = {0};
+    struct buffer run = {};
 
     buffer_add_format(&run, "%s\n", job->exercise.guarantees[answer->guarantee].key);
     trace_write(trace, &job->exercise, &run);
-    if (save(job, "run", &run) == NULL) {
+    if (save(job, "run", &run) == nullptr) {
         return;
     }
     answer->diagram = save_diagram(job, &answer->story);
@@ -283,7 +283,7 @@ static void save_failure(struct job *job, struct exercise_answer *answer)
 /* Returns the guarantee, or -1 after a fatal error. */
 static int load_failure(struct job *job, struct trace *trace)
 {
-    struct buffer content = {0};
+    struct buffer content = {};
 
     source_read(PATH_OF("%s/run", job->folder), SAVED_RUN_MAX, &content);
     struct text text = text_of(buffer_string(&content));
@@ -304,8 +304,8 @@ static int load_failure(struct job *job, struct trace *trace)
 static enum exercise_status try_again(struct job *job)
 {
     struct harness *harness = &job->evaluation.harness;
-    struct trace trace = {0};
-    struct story story = {0};
+    struct trace trace = {};
+    struct story story = {};
 
     harness_open(harness, &job->exercise, &job->solution, HOST_REPEATING);
     int guarantee = load_failure(job, &trace);
@@ -321,14 +321,14 @@ static enum exercise_status try_again(struct job *job)
         exercise_print_story(&story);
         const char *diagram = save_diagram(job, &story);
         putchar('\n');
-        if (diagram != NULL) {
+        if (diagram != nullptr) {
             printf(_("The diagram: %s\n"), diagram);
         }
         if (!story.is_broken) {
             printf(_("This run does not fail any more. To try all runs again:\n  %s\n"),
                    repeat_command(&job->request));
         }
-        if (job->listener != NULL) {
+        if (job->listener != nullptr) {
             job->listener->on_repetition(harness, &story);
         }
     }
@@ -363,7 +363,7 @@ static void add_points(const struct job *job, struct exercise_answer *answer)
     if (job->level >= 0 || job->guarantee >= 0) {
         return;
     }
-    if (points_file == NULL) {
+    if (points_file == nullptr) {
         answer->score = score_evaluation(&job->evaluation);
         answer->has_score = answer->score.is_known;
     } else if (job->request.is_complete) {
@@ -378,7 +378,7 @@ static enum exercise_status try_all_runs(struct job *job)
     struct evaluation_options options = {(uint64_t)request->seed, request->is_complete};
     struct exercise_answer answer = {evaluation, &job->solution, options.seed, repeat_command(request)};
 
-    options.wants_points = job->listener != NULL && job->listener->wants_points;
+    options.wants_points = job->listener != nullptr && job->listener->wants_points;
     if (job->level >= 0 && (job->guarantee < 0 || job->exercise.levels[job->level].is_gentle)) {
         options.levels = BIT_OF(job->level);
     }
@@ -401,7 +401,7 @@ static enum exercise_status try_all_runs(struct job *job)
         } else {
             exercise_answer_print(&answer);
         }
-        if (job->listener != NULL) {
+        if (job->listener != nullptr) {
             job->listener->on_answer(&answer);
         }
     }
@@ -421,7 +421,7 @@ static enum exercise_status run_job(struct job *job)
     }
     if (request->checks_solutions) {
         const char *own = PATH_OF("%s/%s", job->exercise.folder, algorithm_solutions_file(&job->exercise));
-        const char *list = request->files[0] != NULL ? request->files[0] : own;
+        const char *list = request->files[0] != nullptr ? request->files[0] : own;
         if (request->tries_mutants) {
             return exercise_check_mutants(&job->exercise, list, (uint64_t)request->seed);
         }
@@ -438,7 +438,7 @@ static enum exercise_status run_job(struct job *job)
 
 int exercise_command(int argc, char **argv)
 {
-    return exercise_command_with(argc, argv, NULL);
+    return exercise_command_with(argc, argv, nullptr);
 }
 
 int exercise_command_with(int argc, char **argv, const struct exercise_listener *listener)

@@ -3,8 +3,6 @@
 #ifndef ORDEM_ENGINE_TRY_EXERCISE_H
 #define ORDEM_ENGINE_TRY_EXERCISE_H
 
-#include <stdbool.h>
-
 /* In a handout, the words that stand for "lab try EXERCISE" in the commands that the answer suggests. */
 #define EXERCISE_COMMAND_VARIABLE "ORDEM_TRY_COMMAND"
 

@@ -7,7 +7,7 @@
 
 void algorithm_list(const struct exercise *exercise, struct arguments *names)
 {
-    struct arguments files = {0};
+    struct arguments files = {};
 
     system_list(PATH_OF("%s/algorithms", exercise->folder), &files);
     for (size_t i = 0; i < files.count; i++) {
@@ -22,8 +22,8 @@ void algorithm_list(const struct exercise *exercise, struct arguments *names)
 
 static int check_name(const struct exercise *exercise, const char *name, struct error *error)
 {
-    struct arguments names = {0};
-    struct buffer list = {0};
+    struct arguments names = {};
+    struct buffer list = {};
     bool is_known = false;
 
     algorithm_list(exercise, &names);
@@ -45,9 +45,9 @@ static int check_name(const struct exercise *exercise, const char *name, struct 
 
 int algorithm_apply(struct exercise *exercise, const char *name, struct error *error)
 {
-    struct buffer settings = {0};
+    struct buffer settings = {};
 
-    if (name == NULL || strcmp(name, ALGORITHM_ANY) == 0) {
+    if (name == nullptr || strcmp(name, ALGORITHM_ANY) == 0) {
         return 0;
     }
     if (check_name(exercise, name, error) != 0) {
@@ -65,11 +65,12 @@ int algorithm_apply(struct exercise *exercise, const char *name, struct error *e
 
 bool algorithm_is_default(const struct exercise *exercise)
 {
-    return exercise->algorithm != NULL && text_is(text_of(exercise->default_algorithm), exercise->algorithm);
+    return exercise->algorithm != nullptr &&
+           text_is(text_of(exercise->default_algorithm), exercise->algorithm);
 }
 
 const char *algorithm_solutions_file(const struct exercise *exercise)
 {
-    return exercise->algorithm != NULL ? STRING_KEPT("solutions-%s.txt", exercise->algorithm)
-                                       : "solutions.txt";
+    return exercise->algorithm != nullptr ? STRING_KEPT("solutions-%s.txt", exercise->algorithm)
+                                          : "solutions.txt";
 }

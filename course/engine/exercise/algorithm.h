@@ -13,7 +13,8 @@
 /* Adds the names of the exercise's algorithms, sorted. */
 void algorithm_list(const struct exercise *exercise, struct arguments *names);
 
-/* Changes an exercise that has just been opened. With NULL or ALGORITHM_ANY it stays as it is. ERROR_CONFIG.
+/* Changes an exercise that has just been opened. With nullptr or ALGORITHM_ANY it stays as it is.
+ * ERROR_CONFIG.
  */
 int algorithm_apply(struct exercise *exercise, const char *name, struct error *error);
 

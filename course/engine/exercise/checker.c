@@ -35,7 +35,7 @@ static void write_observation(struct buffer *out, const struct observation *item
                                         "crash", "end",   "cut-off", "reconnect"};
 
     begin_event(out, item->node, kinds[item->kind]);
-    json_add_value(out, ",", item->body != NULL ? symbol_text(item->body) : text_of("{}"));
+    json_add_value(out, ",", item->body != nullptr ? symbol_text(item->body) : text_of("{}"));
     end_event(out, item->true_ms);
 }
 
@@ -44,7 +44,7 @@ static void write_exchange(struct buffer *out, const struct exchange *item)
     begin_event(out, item->node, item->is_arrival ? "receive" : "send");
     json_add_string(out, item->is_arrival ? ",{\"from\":" : ",{\"to\":", text_of(node_name(item->peer)));
     json_add_int(out, ",\"id\":", item->number);
-    if (item->body != NULL) {
+    if (item->body != nullptr) {
         json_add_value(out, ",\"body\":", symbol_text(item->body));
     }
     buffer_add_char(out, '}');
@@ -59,7 +59,7 @@ static void write_clock(struct buffer *out, const struct observation *start, con
     end_event(out, start->true_ms);
 }
 
-/* `traffic` is NULL for the exercise's own checker. */
+/* `traffic` is nullptr for the exercise's own checker. */
 static void write_question(struct buffer *out, const struct observations *observations,
                            const struct traffic *traffic)
 {
@@ -69,10 +69,11 @@ static void write_question(struct buffer *out, const struct observations *observ
     for (size_t i = 0; i < observations->count; i++) {
         const struct observation *item = &observations->items[i];
         write_observation(out, item);
-        if (traffic != NULL && item->kind == OBSERVED_START && item->true_ms != 0) {
+        if (traffic != nullptr && item->kind == OBSERVED_START && item->true_ms != 0) {
             write_clock(out, item, traffic);
         }
-        for (; traffic != NULL && next < traffic->count && traffic->items[next].position <= i + 1; next++) {
+        for (; traffic != nullptr && next < traffic->count && traffic->items[next].position <= i + 1;
+             next++) {
             write_exchange(out, &traffic->items[next]);
         }
     }
@@ -84,7 +85,7 @@ static void write_question(struct buffer *out, const struct observations *observ
 
 static const char *name_of(const char *const *words)
 {
-    return words[1] != NULL ? words[1] : words[0];
+    return words[1] != nullptr ? words[1] : words[0];
 }
 
 static bool start(struct checker *checker, struct dialogue *program, const char *const *words)
@@ -94,7 +95,7 @@ static bool start(struct checker *checker, struct dialogue *program, const char 
                                              "PYTHONHASHSEED=0", "PYTHONUTF8=1", "PYTHONDONTWRITEBYTECODE=1");
     const char *command[PYTHON_WORDS + CHECK_MAX + 1] = {"python3", "-S", "-B"};
     const char *point = strrchr(words[0], '.');
-    bool is_python = point != NULL && strcmp(point, ".py") == 0;
+    bool is_python = point != nullptr && strcmp(point, ".py") == 0;
 
     memcpy(command + (is_python ? PYTHON_WORDS : 0), words, sizeof exercise->check);
     int number = dialogue_start(program, &(struct dialogue_options){command, environment, exercise->folder});
@@ -103,7 +104,7 @@ static bool start(struct checker *checker, struct dialogue *program, const char 
         error_set(error, ERROR_PROCESS, "the exercise's checker needs Python, which is not installed");
         installation_advise(error, PLATFORM_INSTALL_PYTHON);
     } else if (number != 0) {
-        bool is_not_installed = number == ENOENT && strchr(command[0], '/') == NULL;
+        bool is_not_installed = number == ENOENT && strchr(command[0], '/') == nullptr;
         error_set_errno(fatal_error_blame(checker->fatal_error,
                                           is_not_installed ? BLAME_MACHINE : BLAME_EXERCISE),
                         ERROR_PROCESS, number, "the exercise's checker needs %.100s, which cannot be started",
@@ -115,13 +116,13 @@ static bool start(struct checker *checker, struct dialogue *program, const char 
 /* ["guarantee", "why", "por quê"]. The first reason for a guarantee stays. */
 static bool read_violation(struct checker *checker, const char *name, struct text json, struct ruling *ruling)
 {
-    struct text parts[3] = {0};
+    struct text parts[3] = {};
     int count = body_items(json, parts, COUNT_OF(parts));
     const struct symbol *key = body_string(parts[0]);
     const struct symbol *english = body_string(parts[1]);
     const struct symbol *portuguese = body_string(parts[2]);
 
-    if (count > 3 || key == NULL || english == NULL) {
+    if (count > 3 || key == nullptr || english == nullptr) {
         return false;
     }
     int guarantee = exercise_find_guarantee(checker->exercise, symbol_text(key));
@@ -134,7 +135,7 @@ static bool read_violation(struct checker *checker, const char *name, struct tex
     if (!has_bit(ruling->broken, guarantee)) {
         ruling->broken |= BIT_OF(guarantee);
         ruling->why[guarantee].english = english->string;
-        ruling->why[guarantee].portuguese = portuguese != NULL ? portuguese->string : english->string;
+        ruling->why[guarantee].portuguese = portuguese != nullptr ? portuguese->string : english->string;
     }
     return true;
 }
@@ -160,11 +161,11 @@ static void ask(struct checker *checker, const struct observations *observations
                 const struct traffic *traffic, struct ruling *ruling)
 {
     const char *const *words =
-        traffic != NULL ? checker->exercise->algorithm_check : checker->exercise->check;
-    struct dialogue *program = traffic != NULL ? &checker->algorithm_program : &checker->program;
+        traffic != nullptr ? checker->exercise->algorithm_check : checker->exercise->check;
+    struct dialogue *program = traffic != nullptr ? &checker->algorithm_program : &checker->program;
     struct text line;
 
-    if (words[0] == NULL || checker->fatal_error->blame != BLAME_NONE ||
+    if (words[0] == nullptr || checker->fatal_error->blame != BLAME_NONE ||
         (program->pid == 0 && !start(checker, program, words))) {
         return;
     }
@@ -191,9 +192,9 @@ static void rule_on_clients(struct checker *checker, const struct observations *
                             struct ruling *ruling)
 {
     const struct exercise *exercise = checker->exercise;
-    struct buffer why = {0};
+    struct buffer why = {};
 
-    ask(checker, observations, NULL, ruling);
+    ask(checker, observations, nullptr, ruling);
     for (int i = 0; i < exercise->guarantee_count; i++) {
         enum decider decider = exercise->guarantees[i].decider;
         if (decider == BY_CHECKER || decider == BY_ALGORITHM || decider == BY_ENGINE) {
@@ -214,7 +215,7 @@ static void rule_on_clients(struct checker *checker, const struct observations *
 
 void checker_explain(struct checker *checker, const struct observations *observations, struct ruling *ruling)
 {
-    *ruling = (struct ruling){0};
+    *ruling = (struct ruling){};
     rule_on_clients(checker, observations, ruling);
     if (observations->traffic.is_watched) {
         rule_on_traffic(checker, observations, ruling);
@@ -230,8 +231,8 @@ rule_once(struct checker *checker, const struct observations *observations, uint
 {
     struct brief_ruling *known = table_get(&checker->rulings, hash);
 
-    if (known == NULL) {
-        struct ruling ruling = {0};
+    if (known == nullptr) {
+        struct ruling ruling = {};
         rule(checker, observations, &ruling);
         known = memory_new(sizeof *known);
         *known = (struct brief_ruling){ruling.broken, ruling.undecided};
@@ -248,7 +249,7 @@ struct brief_ruling checker_judge(struct checker *checker, const struct observat
         uint64_t hash = observations_hash_with_traffic(observations);
         ruling.broken |= rule_once(checker, observations, hash, rule_on_traffic).broken;
     }
-    return checker->fatal_error->blame == BLAME_NONE ? ruling : (struct brief_ruling){0};
+    return checker->fatal_error->blame == BLAME_NONE ? ruling : (struct brief_ruling){};
 }
 
 void checker_close(struct checker *checker)

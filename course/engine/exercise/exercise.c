@@ -22,7 +22,7 @@ static bool is_home(const char *folder, char home[PATH_MAX])
 /* Shortens `path` until `exercises` is beside it. */
 static bool find_above(char *path, char home[PATH_MAX])
 {
-    for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
+    for (char *slash; (slash = strrchr(path, '/')) != nullptr;) {
         *slash = '\0';
         if (is_home(PATH_OF("%s/exercises", path), home) ||
             is_home(PATH_OF("%s/lib/ordem/exercises", path), home)) {
@@ -37,7 +37,7 @@ int exercise_find_home(char home[PATH_MAX], struct error *error)
     const char *chosen = getenv(EXERCISES_VARIABLE);
     char path[PATH_MAX];
 
-    if (chosen != NULL && chosen[0] != '\0') {
+    if (chosen != nullptr && chosen[0] != '\0') {
         if (!is_home(chosen, home)) {
             return error_set(error, ERROR_CONFIG, "%s is \"%.150s\", but the libraries are not in its lib/",
                              EXERCISES_VARIABLE, chosen);
@@ -59,7 +59,7 @@ static bool has_settings(const char *folder)
 
 void exercise_list(const char *home, struct buffer *out)
 {
-    struct arguments names = {0};
+    struct arguments names = {};
     const char *comma = "";
 
     system_list(home, &names);
@@ -77,7 +77,7 @@ static bool find_folder(const char *home, const char *name, char folder[PATH_MAX
 {
     const char *own = PATH_OF("%s/%s", home, name);
 
-    if (strchr(name, '/') == NULL && has_settings(own)) {
+    if (strchr(name, '/') == nullptr && has_settings(own)) {
         return system_resolve(own, folder);
     }
     return has_settings(name) && system_resolve(name, folder);
@@ -88,14 +88,14 @@ bool exercise_exists(const char *name)
     char home[PATH_MAX];
     char folder[PATH_MAX];
 
-    return exercise_find_home(home, NULL) == 0 && find_folder(home, name, folder);
+    return exercise_find_home(home, nullptr) == 0 && find_folder(home, name, folder);
 }
 
 static int refuse_name(const char *home, const char *name, struct error *error)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
 
-    if (strchr(name, '/') != NULL) {
+    if (strchr(name, '/') != nullptr) {
         return error_set(error, ERROR_CONFIG, "%.200s is no folder with an exercise.txt", name);
     }
     exercise_list(home, &names);
@@ -109,7 +109,7 @@ int exercise_open(struct exercise *exercise, const char *name, struct error *err
 {
     char home[PATH_MAX];
     char folder[PATH_MAX];
-    struct buffer settings = {0};
+    struct buffer settings = {};
 
     if (exercise_find_home(home, error) != 0) {
         return ERROR_CONFIG;
@@ -131,7 +131,7 @@ int exercise_open(struct exercise *exercise, const char *name, struct error *err
     exercise->home = symbol_of_string(home)->string;
     exercise->folder = symbol_of_string(folder)->string;
     exercise->name = path_name(exercise->folder);
-    if (exercise->title.english == NULL) {
+    if (exercise->title.english == nullptr) {
         exercise->title = (struct wording){exercise->name, exercise->name};
     }
     return 0;
@@ -172,7 +172,7 @@ int exercise_read_level(const struct exercise *exercise, const char *option, str
                         struct error *error)
 {
     int level = exercise_find_level(exercise, key);
-    struct buffer keys = {0};
+    struct buffer keys = {};
 
     if (level >= 0) {
         return level;
@@ -187,7 +187,7 @@ int exercise_read_guarantee(const struct exercise *exercise, const char *option,
                             struct error *error)
 {
     int guarantee = exercise_find_guarantee(exercise, key);
-    struct buffer keys = {0};
+    struct buffer keys = {};
 
     if (guarantee >= 0) {
         return guarantee;
@@ -205,14 +205,14 @@ const struct exercise_output *exercise_find_output(const struct exercise *exerci
             return &exercise->outputs[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool exercise_is_optional(const struct exercise *exercise, const struct symbol *type)
 {
     const struct exercise_output *form = exercise_find_output(exercise, type);
 
-    return form != NULL && form->is_optional;
+    return form != nullptr && form->is_optional;
 }
 
 unsigned exercise_required_levels(const struct exercise *exercise)
@@ -347,7 +347,7 @@ static void add_value(struct buffer *out, const struct request_field *field,
 
 const struct symbol *request_make(const struct request_form *form, struct request_variables variables)
 {
-    struct buffer body = {0};
+    struct buffer body = {};
 
     json_add_string(&body, "{\"type\":", symbol_text(form->type));
     for (int i = 0; i < form->field_count; i++) {

@@ -42,14 +42,14 @@ struct exercise_guarantee {
     bool is_progress; /* only a calm ending can break it; a program that does nothing keeps all others */
     enum decider decider;
 
-    /* A real run tests it only if so many nodes give an output of this type. The type may be NULL. */
+    /* A real run tests it only if so many nodes give an output of this type. The type may be nullptr. */
     const struct symbol *evidence;
     int witnesses;
 };
 
 /* A request as the settings write it: "transfer to=$other". */
 struct request_form {
-    const struct symbol *type; /* NULL if there is no such request */
+    const struct symbol *type; /* nullptr if there is no such request */
     struct request_field {
         const char *name;
         enum {
@@ -77,7 +77,7 @@ struct exercise_client {
     int node;      /* or ANY_NODE */
     struct script_item {
         struct request_form request;
-        const struct symbol *awaited; /* the type of an output, instead of a request; or NULL */
+        const struct symbol *awaited; /* the type of an output, instead of a request; or nullptr */
     } script[SCRIPT_MAX];
     int length;
 };
@@ -181,13 +181,13 @@ struct exercise {
     int level_count;
     struct exercise_output outputs[OUTPUTS_MAX];
     int output_count;
-    const char *check[CHECK_MAX + 1]; /* ends with NULL; empty without a checker */
+    const char *check[CHECK_MAX + 1]; /* ends with nullptr; empty without a checker */
     int work_percent;
     bool has_ladder;                /* its settings have a `points` line */
     struct exercise_level defaults; /* the settings before the first level */
 
-    const char *default_algorithm;              /* applies unless the user or stored terms choose; or NULL */
-    const char *algorithm;                      /* its name, or NULL: see algorithm.h */
+    const char *default_algorithm; /* applies unless the user or stored terms choose; or nullptr */
+    const char *algorithm;         /* its name, or nullptr: see algorithm.h */
     const char *algorithm_check[CHECK_MAX + 1]; /* as `check` */
 };
 
@@ -224,7 +224,7 @@ int exercise_read_level(const struct exercise *exercise, const char *option, str
 int exercise_read_guarantee(const struct exercise *exercise, const char *option, struct text key,
                             struct error *error);
 
-/* NULL if the exercise does not declare this type. */
+/* nullptr if the exercise does not declare this type. */
 const struct exercise_output *exercise_find_output(const struct exercise *exercise,
                                                    const struct symbol *type);
 

@@ -18,7 +18,7 @@ static void append(char *sentence, size_t size, const char *place, const char *c
 
 void installation_advise(struct error *error, const char *command)
 {
-    if (error != NULL) {
+    if (error != nullptr) {
         append(error->text, sizeof error->text, where, command);
         append(error->words, sizeof error->words, _(where), command);
     }

@@ -5,7 +5,7 @@
 #include "common/base/error.h"
 #include "course/engine/system/platform.h"
 
-/* Appends advice to the error's sentence. `command` is one of PLATFORM_INSTALL_…. `error` may be NULL. */
+/* Appends advice to the error's sentence. `command` is one of PLATFORM_INSTALL_…. `error` may be nullptr. */
 void installation_advise(struct error *error, const char *command);
 
 #endif

@@ -25,7 +25,7 @@ int exercise_limit_levels(struct exercise *exercise, const char *key, struct err
 {
     bool had_lasting_fault = has_full_level_with_lasting_fault(exercise);
 
-    if (key == NULL) {
+    if (key == nullptr) {
         return 0;
     }
     int last = exercise_read_level(exercise, "--up-to", text_of(key), error);

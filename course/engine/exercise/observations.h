@@ -28,7 +28,7 @@ struct exchange {
     int8_t node, peer;
     uint32_t number;           /* of the message */
     uint32_t position;         /* the number of observations before it */
-    const struct symbol *body; /* NULL for an arrival */
+    const struct symbol *body; /* nullptr for an arrival */
     int64_t true_ms;
 };
 

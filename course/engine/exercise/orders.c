@@ -17,7 +17,7 @@ static bool is_request(const struct observation *item, const char *type)
 {
     bool is_asked = item->kind == OBSERVED_REQUEST || item->kind == OBSERVED_FINALLY;
 
-    return is_asked && item->type != NULL && strcmp(item->type->string, type) == 0;
+    return is_asked && item->type != nullptr && strcmp(item->type->string, type) == 0;
 }
 
 static bool is_output(const struct observation *item, const char *type)
@@ -29,9 +29,9 @@ static bool is_output(const struct observation *item, const char *type)
 static const struct symbol *member_of(const struct observation *item, const char *name)
 {
     struct text json = body_member(symbol_text(item->body), name);
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
-    body_show(&shown, json.bytes != NULL ? json : text_of("null"));
+    body_show(&shown, json.bytes != nullptr ? json : text_of("null"));
     return symbol_take(&shown);
 }
 
@@ -65,7 +65,7 @@ static const struct broadcast *find_broadcast(const struct deliveries *all, cons
             return &all->broadcasts[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static const struct delivery *find_delivery(const struct deliveries *all, size_t life,
@@ -76,14 +76,14 @@ static const struct delivery *find_delivery(const struct deliveries *all, size_t
             return &all->items[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Rebuilds happened-before with vector clocks. A restart erases what a node knew of the others. */
 static void collect(struct deliveries *all, const struct observations *observations)
 {
-    unsigned clocks[REAL_NODES_MAX][REAL_NODES_MAX] = {0};
-    size_t lives[REAL_NODES_MAX] = {0};
+    unsigned clocks[REAL_NODES_MAX][REAL_NODES_MAX] = {};
+    size_t lives[REAL_NODES_MAX] = {};
 
     for (size_t i = 0; i < observations->count; i++) {
         const struct observation *item = &observations->items[i];
@@ -100,7 +100,7 @@ static void collect(struct deliveries *all, const struct observations *observati
             memcpy(broadcast->clock, clocks[node], sizeof broadcast->clock);
         } else if (is_output(item, "deliver")) {
             const struct broadcast *broadcast = find_broadcast(all, member_of(item, "value"));
-            if (broadcast == NULL || find_delivery(all, lives[node], broadcast) != NULL) {
+            if (broadcast == nullptr || find_delivery(all, lives[node], broadcast) != nullptr) {
                 continue;
             }
             all->items[all->count++] = (struct delivery){broadcast, node, lives[node]};
@@ -135,8 +135,8 @@ static bool is_inverted(enum decider order, const struct deliveries *all, const 
     }
     for (const struct delivery *other = all->items; order == BY_TOTAL && other < all->items + all->count;
          other++) {
-        const struct delivery *later = other->broadcast == a ? find_delivery(all, other->life, b) : NULL;
-        if (later != NULL && later > other) {
+        const struct delivery *later = other->broadcast == a ? find_delivery(all, other->life, b) : nullptr;
+        if (later != nullptr && later > other) {
             buffer_add_format(why, _("%s delivers %s before %s, but %s delivers them the other way round"),
                               node, b->value->string, a->value->string, node_name(other->node));
             return true;
@@ -316,8 +316,8 @@ static enum register_outcome judge_key(const struct call *calls, size_t count, c
 static bool judge_matching(struct matching *matching)
 {
     const struct call *calls = matching->calls;
-    struct buffer later_why = {0};
-    struct run_proof later_proof = {0};
+    struct buffer later_why = {};
+    struct run_proof later_proof = {};
     bool is_first = matching->tried++ == 0;
     struct buffer *why = is_first ? matching->why : &later_why;
     struct run_proof *proof = is_first ? matching->proof : &later_proof;

@@ -15,27 +15,27 @@
 #define DEFAULT_CALM_MS 2000
 
 static const struct setting *const tables[] = {settings_of_exercise, settings_of_levels, settings_of_runs,
-                                               NULL};
+                                               nullptr};
 
-/* NULL for an unknown name. */
+/* nullptr for an unknown name. */
 static const struct setting *find_setting(struct text name)
 {
-    for (size_t i = 0; tables[i] != NULL; i++) {
-        for (const struct setting *setting = tables[i]; setting->name != NULL; setting++) {
+    for (size_t i = 0; tables[i] != nullptr; i++) {
+        for (const struct setting *setting = tables[i]; setting->name != nullptr; setting++) {
             if (text_is(name, setting->name)) {
                 return setting;
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static int refuse_setting(struct settings_reader *reader, struct text name)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
 
-    for (size_t i = 0; tables[i] != NULL; i++) {
-        for (const struct setting *setting = tables[i]; setting->name != NULL; setting++) {
+    for (size_t i = 0; tables[i] != nullptr; i++) {
+        for (const struct setting *setting = tables[i]; setting->name != nullptr; setting++) {
             buffer_add_format(&names, "%s%s", names.length > 0 ? ", " : "", setting->name);
         }
     }
@@ -49,7 +49,7 @@ static int read_setting(struct settings_reader *reader, struct text name, struct
 {
     const struct setting *setting = find_setting(name);
 
-    if (setting == NULL) {
+    if (setting == nullptr) {
         return refuse_setting(reader, name);
     }
     if (rest.length == 0) {
@@ -91,7 +91,7 @@ static int read_file(struct settings_reader *reader, struct text content, const 
 {
     struct exercise *exercise = reader->exercise;
     struct error cause;
-    int level_lines[LEVELS_MAX] = {0};
+    int level_lines[LEVELS_MAX] = {};
     int line = 0;
     int code = 0;
 
@@ -109,7 +109,7 @@ static int read_file(struct settings_reader *reader, struct text content, const 
     if (code == 0) {
         code = settings_finish(reader, level_lines, &line);
     }
-    reader->error = NULL;
+    reader->error = nullptr;
     if (code == 0) {
         return 0;
     }

@@ -11,8 +11,10 @@ static int read_title(struct settings_reader *reader, struct text rest)
 /* Returns BY_CHECKER for a word that names no order. */
 static enum decider find_order(struct text word)
 {
-    static const char *const names[] = {
-        [BY_FIFO] = "fifo", [BY_CAUSAL] = "causal", [BY_TOTAL] = "total", [BY_LINEARIZABLE] = "linearizable"};
+    static const char *const names[] = {[BY_FIFO] = "fifo",
+                                        [BY_CAUSAL] = "causal",
+                                        [BY_TOTAL] = "total",
+                                        [BY_LINEARIZABLE] = "linearizable"};
 
     for (size_t decider = BY_FIFO; decider < COUNT_OF(names); decider++) {
         if (text_is(word, names[decider])) {
@@ -34,7 +36,7 @@ static int read_guarantee(struct settings_reader *reader, struct text rest)
     if (settings_check_key(reader, key, exercise_find_guarantee(exercise, key) >= 0) != 0) {
         return ERROR_CONFIG;
     }
-    guarantee.decider = reader->base != NULL ? BY_ALGORITHM : BY_CHECKER;
+    guarantee.decider = reader->base != nullptr ? BY_ALGORITHM : BY_CHECKER;
     bool has_kind = guarantee.is_progress || source_take_if(&head, "safety");
     if (source_take_if(&head, "judge")) {
         guarantee.decider = find_order(source_take_word(&head));
@@ -59,7 +61,7 @@ static int add_output(struct settings_reader *reader, struct text rest, bool is_
     struct text type = source_take_word(&rest);
     struct exercise_output output = {.type = symbol_of(type), .is_optional = is_optional};
 
-    if (settings_check_key(reader, type, exercise_find_output(exercise, output.type) != NULL) != 0) {
+    if (settings_check_key(reader, type, exercise_find_output(exercise, output.type) != nullptr) != 0) {
         return ERROR_CONFIG;
     }
     while (rest.length > 0) {
@@ -96,7 +98,7 @@ static int read_evidence(struct settings_reader *reader, struct text rest)
     int index = exercise_find_guarantee(exercise, source_take_word(&rest));
     const struct symbol *type = symbol_of(source_take_word(&rest));
 
-    if (index <= NO_ERROR || exercise_find_output(exercise, type) == NULL) {
+    if (index <= NO_ERROR || exercise_find_output(exercise, type) == nullptr) {
         return error_set(reader->error, ERROR_CONFIG,
                          "evidence must name a guarantee and an output of the lines above it");
     }
@@ -110,7 +112,8 @@ static int read_evidence(struct settings_reader *reader, struct text rest)
 
 static int read_check(struct settings_reader *reader, struct text rest)
 {
-    const char **words = reader->base != NULL ? reader->exercise->algorithm_check : reader->exercise->check;
+    const char **words =
+        reader->base != nullptr ? reader->exercise->algorithm_check : reader->exercise->check;
     int count = 0;
 
     for (; rest.length > 0; count++) {
@@ -119,7 +122,7 @@ static int read_check(struct settings_reader *reader, struct text rest)
         }
         words[count] = settings_string(source_take_word(&rest));
     }
-    words[count] = NULL;
+    words[count] = nullptr;
     return 0;
 }
 

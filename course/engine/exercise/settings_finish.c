@@ -44,7 +44,8 @@ static int check_clients(const struct exercise *exercise, const struct exercise_
         }
         for (int i = 0; i < client->length; i++) {
             const struct symbol *awaited = client->script[i].awaited;
-            if (awaited != NULL && exercise->output_count > 0 && !exercise_find_output(exercise, awaited)) {
+            if (awaited != nullptr && exercise->output_count > 0 &&
+                !exercise_find_output(exercise, awaited)) {
                 return error_set(error, ERROR_CONFIG, "a client awaits %s, which no output line defines",
                                  awaited->string);
             }
@@ -83,14 +84,14 @@ int settings_finish(struct settings_reader *reader, const int *level_lines, int 
     }
     for (int i = 0; i < exercise->guarantee_count; i++) {
         enum decider decider = exercise->guarantees[i].decider;
-        if ((decider == BY_CHECKER && exercise->check[0] == NULL) ||
-            (decider == BY_ALGORITHM && exercise->algorithm_check[0] == NULL)) {
+        if ((decider == BY_CHECKER && exercise->check[0] == nullptr) ||
+            (decider == BY_ALGORITHM && exercise->algorithm_check[0] == nullptr)) {
             return error_set(reader->error, ERROR_CONFIG,
                              "the guarantee %s needs a checker, in a line such as: check check.py",
                              exercise->guarantees[i].key);
         }
     }
-    if (exercise->level_count == 0 && reader->base != NULL) {
+    if (exercise->level_count == 0 && reader->base != nullptr) {
         return error_set(reader->error, ERROR_CONFIG, "an algorithm needs a level line or a keep line");
     }
     if (exercise->level_count == 0) {
@@ -103,7 +104,7 @@ int settings_finish(struct settings_reader *reader, const int *level_lines, int 
         }
     }
     *line = 0;
-    if (reader->base != NULL) {
+    if (reader->base != nullptr) {
         ladder_fill_last(exercise);
     }
     if (ladder_check(exercise, reader->error) != 0) {

@@ -49,7 +49,7 @@ static int read_level(struct settings_reader *reader, struct text rest)
     return 0;
 }
 
-/* Returns NULL after an error. */
+/* Returns nullptr after an error. */
 static const struct exercise_level *find_earlier_level(struct settings_reader *reader, struct text key)
 {
     const struct exercise *exercise = reader->exercise;
@@ -57,7 +57,7 @@ static const struct exercise_level *find_earlier_level(struct settings_reader *r
 
     if (index < 0 || &exercise->levels[index] == reader->level) {
         error_set(reader->error, ERROR_CONFIG, "%s is no earlier level", settings_quote(key));
-        return NULL;
+        return nullptr;
     }
     return &exercise->levels[index];
 }
@@ -65,12 +65,12 @@ static const struct exercise_level *find_earlier_level(struct settings_reader *r
 /* Takes the runs of an earlier level, but not what it demands, earns and costs. */
 static int read_like(struct settings_reader *reader, struct text rest)
 {
-    int in_base = reader->base != NULL ? exercise_find_level(reader->base, rest) : -1;
+    int in_base = reader->base != nullptr ? exercise_find_level(reader->base, rest) : -1;
     const struct exercise_level *model =
         in_base >= 0 ? &reader->base->levels[in_base] : find_earlier_level(reader, rest);
     struct exercise_level own = *reader->level;
 
-    if (model == NULL) {
+    if (model == nullptr) {
         return ERROR_CONFIG;
     }
     if (!text_is(reader->previous, "level")) {
@@ -151,7 +151,7 @@ static int read_needs(struct settings_reader *reader, struct text rest)
     }
     while (rest.length > 0) {
         const struct exercise_level *needed = find_earlier_level(reader, source_take_word(&rest));
-        if (needed == NULL) {
+        if (needed == nullptr) {
             return ERROR_CONFIG;
         }
         reader->level->needed |= BIT_OF(needed - reader->exercise->levels) | needed->needed;
@@ -208,7 +208,7 @@ static int keep_level(struct settings_reader *reader, const struct exercise_leve
 /* FIRST to LAST */
 static int read_keep(struct settings_reader *reader, struct text rest)
 {
-    if (reader->base == NULL) {
+    if (reader->base == nullptr) {
         return error_set(reader->error, ERROR_CONFIG, "keep belongs in the file of an algorithm");
     }
     int first = exercise_find_level(reader->base, source_take_word(&rest));

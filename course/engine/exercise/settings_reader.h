@@ -7,7 +7,7 @@
 
 struct settings_reader {
     struct exercise *exercise;
-    const struct exercise *base; /* for an algorithm, the exercise without it; else NULL */
+    const struct exercise *base; /* for an algorithm, the exercise without it; else nullptr */
     unsigned kept;               /* the levels that come from `base` */
     int first_of_keep;           /* the first level of the last `keep` line */
     struct exercise_level defaults;
@@ -19,7 +19,7 @@ struct settings_reader {
 
 /* The first word of a line, and the function that reads the rest. */
 struct setting {
-    const char *name; /* NULL at the end of a table */
+    const char *name; /* nullptr at the end of a table */
     int (*read)(struct settings_reader *reader, struct text rest);
     bool is_for_all_levels; /* it must come before the first level */
 };

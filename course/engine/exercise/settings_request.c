@@ -10,7 +10,7 @@ static int read_values(struct settings_reader *reader, struct text rest, struct 
 {
     bool is_valid = text_skip(&rest, "(") && rest.length > 0 && rest.bytes[rest.length - 1] == ')';
     struct text values = text_take(&rest, ')');
-    struct buffer literals = {0};
+    struct buffer literals = {};
 
     for (; is_valid && values.length > 0; field->literal_count++) {
         struct text word = text_take(&values, '|');
@@ -34,7 +34,7 @@ static int read_field(struct settings_reader *reader, struct text word, struct r
                                             [FIELD_RUNNING] = "$running"};
     struct text value = word;
     struct text name = text_take(&value, '=');
-    struct buffer literal = {0};
+    struct buffer literal = {};
 
     if (name.length == 0 || value.length == 0) {
         return error_set(reader->error, ERROR_CONFIG, "\"%s\" must be NAME=VALUE", settings_quote(word));
@@ -107,7 +107,7 @@ int settings_read_script(struct settings_reader *reader, struct text rest, struc
             return ERROR_CONFIG;
         }
     }
-    if (client->script[0].request.type == NULL) {
+    if (client->script[0].request.type == nullptr) {
         return error_set(reader->error, ERROR_CONFIG, "a client must begin with a request");
     }
     return 0;

@@ -146,7 +146,7 @@ static int read_given(struct settings_reader *reader, struct text rest)
     }
     level->has_distinct_givens = false;
     for (level->given_count = 0; rest.length > 0; level->given_count++) {
-        struct buffer object = {0};
+        struct buffer object = {};
         if (level->given_count == GIVENS_MAX) {
             return settings_refuse_more(reader, GIVENS_MAX);
         }
@@ -221,7 +221,7 @@ static int read_client(struct settings_reader *reader, struct text rest)
 static int read_finally(struct settings_reader *reader, struct text rest)
 {
     if (text_is(rest, "none")) {
-        reader->level->finally = (struct request_form){0};
+        reader->level->finally = (struct request_form){};
         return 0;
     }
     return settings_read_request(reader, rest, &reader->level->finally);

@@ -26,7 +26,7 @@ static bool only_waits(const struct move *move, const struct reaction *reaction)
 {
     bool wakes_itself = false;
 
-    for (size_t i = 0; reaction != NULL && i < reaction->count; i++) {
+    for (size_t i = 0; reaction != nullptr && i < reaction->count; i++) {
         const struct node_action *action = &reaction->actions[i];
         if (action->kind == NODE_OUTPUTS || (action->kind == NODE_SENDS && action->to != move->node)) {
             return false;

@@ -31,8 +31,8 @@ struct moments {
 /* A new kind of step weighs as much as the wait that it ends. A storm reaches the early ones by itself. */
 static void collect(struct moments *moments, struct world *world, struct move move, uint64_t reach)
 {
-    struct hash_set kinds = {0};
-    size_t waited[NODES_MAX] = {0};
+    struct hash_set kinds = {};
+    size_t waited[NODES_MAX] = {};
     uint64_t length = 0;
 
     for (struct lull lull = lull_begin(world, move); lull_advance(&lull);) {
@@ -96,7 +96,7 @@ static void end_at(struct move *lull, const struct moments *moments, size_t at)
 
 struct move moment_choose(struct world *world, struct random *random, uint64_t reach)
 {
-    struct moments moments = {0};
+    struct moments moments = {};
     struct move lull = {MOVE_LULL, .events = LULL_EVENTS_MAX};
 
     collect(&moments, world, lull, reach);

@@ -58,7 +58,7 @@ void nemesis_begin(struct nemesis *nemesis, struct random *random, const struct 
 
 /* ---- finding offers ---- */
 
-/* The offer of the same message or timer, or NULL. */
+/* The offer of the same message or timer, or nullptr. */
 static const struct move *find_same(const struct world *world, const struct move *move)
 {
     for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
@@ -67,7 +67,7 @@ static const struct move *find_same(const struct world *world, const struct move
             return offer;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* True if the message was sent in reaction to a message of this type from its receiver. */
@@ -82,27 +82,27 @@ static bool is_answer(const struct world *world, const struct move *delivery, ui
     return cause->kind == MOVE_DELIVER && cause->peer == delivery->node && cause->name == question;
 }
 
-/* ---- tactics: each returns the next step, or NULL ---- */
+/* ---- tactics: each returns the next step, or nullptr ---- */
 
 static const struct move *open_storm(struct nemesis *nemesis, const struct world *world)
 {
-    const struct move *request = NULL;
+    const struct move *request = nullptr;
 
     if (nemesis->opening == OPENING_FREE) {
-        return NULL;
+        return nullptr;
     }
     if (nemesis->opening == OPENING_REQUEST) {
         request = phase_find_offer(&nemesis->phase, world, MOVE_REQUEST, world->due.node);
     }
-    nemesis->opening = request != NULL ? OPENING_DUE : OPENING_FREE;
-    nemesis->ends_wait = request == NULL;
-    return request != NULL ? request : find_same(world, &world->due);
+    nemesis->opening = request != nullptr ? OPENING_DUE : OPENING_FREE;
+    nemesis->ends_wait = request == nullptr;
+    return request != nullptr ? request : find_same(world, &world->due);
 }
 
 static const struct move *continue_stale_replies(struct nemesis *nemesis, const struct world *world)
 {
     struct stale_replies *stale = &nemesis->stale;
-    const struct move *found = NULL;
+    const struct move *found = nullptr;
     int count = 0;
 
     for (size_t i = 0; stale->senders != 0 && i < world->offer_count; i++) {
@@ -113,7 +113,7 @@ static const struct move *continue_stale_replies(struct nemesis *nemesis, const 
             found = offer;
         }
     }
-    stale->senders = found != NULL ? stale->senders & ~BIT_OF(found->peer) : 0;
+    stale->senders = found != nullptr ? stale->senders & ~BIT_OF(found->peer) : 0;
     return found;
 }
 
@@ -122,7 +122,7 @@ static bool is_on_link(const struct move *move, int sender, int receiver)
     return move->kind == MOVE_DELIVER && move->peer == sender && move->node == receiver;
 }
 
-/* The message with which the previous step has answered a message, or NULL. */
+/* The message with which the previous step has answered a message, or nullptr. */
 static const struct move *find_reply(const struct nemesis *nemesis, const struct world *world)
 {
     const struct move *previous = &nemesis->previous;
@@ -133,14 +133,14 @@ static const struct move *find_reply(const struct nemesis *nemesis, const struct
             return offer;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Begins with any message of the driver that its opponent has not received. */
 static const struct move *begin_backlog(struct nemesis *nemesis, const struct world *world)
 {
     const struct phase *phase = &nemesis->phase;
-    const struct move *found = NULL;
+    const struct move *found = nullptr;
     int count = 0;
 
     for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
@@ -149,7 +149,7 @@ static const struct move *begin_backlog(struct nemesis *nemesis, const struct wo
             found = offer;
         }
     }
-    if (found != NULL) {
+    if (found != nullptr) {
         nemesis->backlog = (struct backlog){BACKLOG_MAX, *found};
     }
     return found;
@@ -158,19 +158,19 @@ static const struct move *begin_backlog(struct nemesis *nemesis, const struct wo
 static const struct move *continue_backlog(struct nemesis *nemesis, const struct world *world)
 {
     struct backlog *backlog = &nemesis->backlog;
-    const struct move *found = backlog->left > 0 ? find_reply(nemesis, world) : NULL;
+    const struct move *found = backlog->left > 0 ? find_reply(nemesis, world) : nullptr;
 
-    if (found != NULL || backlog->left == 0 || --backlog->left == 0) {
+    if (found != nullptr || backlog->left == 0 || --backlog->left == 0) {
         return found;
     }
     for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
         bool is_older = is_on_link(offer, backlog->last.peer, backlog->last.node) &&
                         offer->message < backlog->last.message;
-        if (is_older && (found == NULL || offer->message > found->message)) {
+        if (is_older && (found == nullptr || offer->message > found->message)) {
             found = offer;
         }
     }
-    *backlog = found != NULL ? (struct backlog){backlog->left, *found} : (struct backlog){0};
+    *backlog = found != nullptr ? (struct backlog){backlog->left, *found} : (struct backlog){};
     return found;
 }
 
@@ -196,7 +196,7 @@ static const struct move *answer_in_comeback(struct nemesis *nemesis, const stru
     bool is_opponent = phase->number % 2 == 0;
 
     if (speaker != phase->driver) {
-        return NULL;
+        return nullptr;
     }
     if (is_opponent) {
         nemesis->steps_left = 1;
@@ -207,7 +207,7 @@ static const struct move *answer_in_comeback(struct nemesis *nemesis, const stru
         return phase_find_offer(phase, world, MOVE_REQUEST, speaker);
     }
     nemesis->steps_left = world->trace.size; /* for the messages that are under way */
-    return phase->number > 1 ? begin_backlog(nemesis, world) : NULL;
+    return phase->number > 1 ? begin_backlog(nemesis, world) : nullptr;
 }
 
 static const struct move *answer_output(struct nemesis *nemesis, const struct world *world)
@@ -216,7 +216,7 @@ static const struct move *answer_output(struct nemesis *nemesis, const struct wo
     int speaker = find_speaker(nemesis, world);
 
     if (speaker < 0) {
-        return NULL;
+        return nullptr;
     }
     if (swarm->is_comeback) {
         return answer_in_comeback(nemesis, world, speaker);
@@ -225,15 +225,15 @@ static const struct move *answer_output(struct nemesis *nemesis, const struct wo
     bool is_asked = is_ambush ? chance(nemesis, "last-request", CHANCE_OF_LAST_REQUEST)
                               : chance(nemesis, "eager", swarm->eager);
     const struct move *request =
-        is_asked ? phase_find_offer(&nemesis->phase, world, MOVE_REQUEST, speaker) : NULL;
-    if (request != NULL) {
+        is_asked ? phase_find_offer(&nemesis->phase, world, MOVE_REQUEST, speaker) : nullptr;
+    if (request != nullptr) {
         nemesis->steps_left = is_ambush ? 1 : 0;
         return request;
     }
     if (is_ambush) {
         phase_next(&nemesis->phase, world);
     }
-    return NULL;
+    return nullptr;
 }
 
 static const struct move *crash_between_phases(struct nemesis *nemesis, const struct world *world)
@@ -241,7 +241,7 @@ static const struct move *crash_between_phases(struct nemesis *nemesis, const st
     struct phase *phase = &nemesis->phase;
 
     if (phase->number == nemesis->seen_phase || !chance(nemesis, "phase-crash", phase->swarm.phase_crash)) {
-        return NULL;
+        return nullptr;
     }
     return phase_find_offer(phase, world, MOVE_CRASH, phase_draw_member(phase, world));
 }
@@ -256,7 +256,7 @@ static const struct move *revive(struct nemesis *nemesis, const struct world *wo
             return &world->offers[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static const struct move *duplicate(struct nemesis *nemesis, const struct world *world)
@@ -265,7 +265,7 @@ static const struct move *duplicate(struct nemesis *nemesis, const struct world 
 
     return may_repeat && chance(nemesis, "duplicate", nemesis->phase.swarm.duplicate)
                ? find_same(world, &nemesis->previous)
-               : NULL;
+               : nullptr;
 }
 
 /* ---- the order of the phases ---- */
@@ -314,24 +314,24 @@ static void steer(struct nemesis *nemesis, const struct world *world)
 }
 
 /* A turn ends when its group has nothing left to do, or is broken off halfway. Returns the first
- * step of the next turn, or NULL. */
+ * step of the next turn, or nullptr. */
 static const struct move *begin_turn(struct nemesis *nemesis, const struct world *world)
 {
     struct phase *phase = &nemesis->phase;
     bool is_broken_off = nemesis->steps_left > 0 && --nemesis->steps_left == 0;
-    const struct move *offer = NULL;
+    const struct move *offer = nullptr;
 
     if (!is_broken_off && phase_has_fresh_message(phase, world)) {
-        return NULL;
+        return nullptr;
     }
     bool has_spoken = find_speaker(nemesis, world) == phase->driver && !is_broken_off;
     if (has_spoken && chance(nemesis, "eager", phase->swarm.eager)) { /* the group gets another request */
         offer = phase_find_offer(phase, world, MOVE_REQUEST, phase->driver);
     }
-    if (offer == NULL && has_spoken && chance(nemesis, "phase-crash", phase->swarm.phase_crash)) {
+    if (offer == nullptr && has_spoken && chance(nemesis, "phase-crash", phase->swarm.phase_crash)) {
         offer = phase_find_offer(phase, world, MOVE_CRASH, phase_draw_member(phase, world));
     }
-    if (offer != NULL) {
+    if (offer != nullptr) {
         return offer;
     }
     phase_next(phase, world);
@@ -339,7 +339,7 @@ static const struct move *begin_turn(struct nemesis *nemesis, const struct world
     if (chance(nemesis, "timer-turn", CHANCE_OF_TIMER_TURN)) {
         offer = phase_find_offer(phase, world, MOVE_TIMER, phase->driver);
     }
-    return offer != NULL ? offer : phase_find_offer(phase, world, MOVE_REQUEST, phase->driver);
+    return offer != nullptr ? offer : phase_find_offer(phase, world, MOVE_REQUEST, phase->driver);
 }
 
 static const struct move *choose_in_turns(struct nemesis *nemesis, const struct world *world)
@@ -355,10 +355,10 @@ static const struct move *choose_in_turns(struct nemesis *nemesis, const struct 
         nemesis->steps_left = 1 + draw(nemesis, world->trace.size / 2 + 1);
     }
     const struct move *offer = continue_stale_replies(nemesis, world);
-    if (offer == NULL) {
+    if (offer == nullptr) {
         offer = begin_turn(nemesis, world);
     }
-    return offer != NULL ? offer : phase_choose(&nemesis->phase, world);
+    return offer != nullptr ? offer : phase_choose(&nemesis->phase, world);
 }
 
 static const struct move *choose_offer(struct nemesis *nemesis, const struct world *world)
@@ -368,13 +368,13 @@ static const struct move *choose_offer(struct nemesis *nemesis, const struct wor
     } tactics[] = {{continue_backlog}, {continue_stale_replies},
                    {answer_output},    {crash_between_phases},
                    {revive},           {duplicate}};
-    const struct move *offer = NULL;
+    const struct move *offer = nullptr;
 
     steer(nemesis, world);
-    for (size_t i = 0; offer == NULL && i < COUNT_OF(tactics); i++) {
+    for (size_t i = 0; offer == nullptr && i < COUNT_OF(tactics); i++) {
         offer = tactics[i].choose(nemesis, world);
     }
-    return offer != NULL ? offer : phase_choose(&nemesis->phase, world);
+    return offer != nullptr ? offer : phase_choose(&nemesis->phase, world);
 }
 
 /* ---- the next step ---- */
@@ -417,10 +417,10 @@ bool nemesis_choose(struct nemesis *nemesis, struct world *world, struct move *m
         hold_open_scripts(world);
     }
     const struct move *offer = open_storm(nemesis, world);
-    if (offer == NULL) {
+    if (offer == nullptr) {
         offer = phase->swarm.has_turns ? choose_in_turns(nemesis, world) : choose_offer(nemesis, world);
     }
-    if (offer == NULL) {
+    if (offer == nullptr) {
         return false;
     }
     nemesis->seen_phase = phase->number;

@@ -102,7 +102,7 @@ void phase_next(struct phase *phase, const struct world *world)
 const struct move *phase_find_offer(struct phase *phase, const struct world *world, enum move_kind kind,
                                     int node)
 {
-    const struct move *found = NULL;
+    const struct move *found = nullptr;
     uint64_t count = 0;
 
     for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
@@ -225,18 +225,18 @@ static uint64_t draw_position(struct phase *phase, enum offer_class chosen, uint
 static const struct move *choose_in_group(struct phase *phase, const struct world *world)
 {
     const struct move *end = world->offers + world->offer_count;
-    int counts[CLASS_COUNT] = {0};
+    int counts[CLASS_COUNT] = {};
 
     for (const struct move *offer = world->offers; offer < end; offer++) {
         counts[class_of(phase, offer)] += is_in_phase(phase, world, offer);
     }
     int chosen = draw_class(phase, world, counts);
     if (chosen < 0) {
-        return NULL;
+        return nullptr;
     }
     if (chosen == CLASS_TIMER && tactic_chance("driver", phase->random, CHANCE_OF_DRIVER)) {
         const struct move *timer = phase_find_offer(phase, world, MOVE_TIMER, phase->driver);
-        if (timer != NULL) {
+        if (timer != nullptr) {
             return timer;
         }
     }
@@ -252,11 +252,11 @@ const struct move *phase_choose(struct phase *phase, const struct world *world)
 {
     const struct move *offer = choose_in_group(phase, world);
 
-    for (int attempt = 0; offer == NULL && attempt < 2; attempt++) {
+    for (int attempt = 0; offer == nullptr && attempt < 2; attempt++) {
         phase_next(phase, world);
         offer = choose_in_group(phase, world);
     }
-    if (offer == NULL) { /* the last phase has all nodes, and all their messages */
+    if (offer == nullptr) { /* the last phase has all nodes, and all their messages */
         phase->swarm.is_duel = phase->is_lonely = false;
         phase->group = ALL_NODES;
         phase->packets_before = 0;

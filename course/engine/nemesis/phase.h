@@ -31,7 +31,7 @@ void phase_regroup(struct phase *phase, const struct world *world, int node);
 
 int phase_draw_member(struct phase *phase, const struct world *world);
 
-/* Draws one of the offers of this kind at this node. NULL if there is none. */
+/* Draws one of the offers of this kind at this node. nullptr if there is none. */
 const struct move *phase_find_offer(struct phase *phase, const struct world *world, enum move_kind kind,
                                     int node);
 
@@ -39,7 +39,7 @@ const struct move *phase_find_offer(struct phase *phase, const struct world *wor
 bool phase_has_fresh_message(const struct phase *phase, const struct world *world);
 
 /* Chooses one of the world's offers by the weights of the swarm configuration. If the group has nothing to
- * do, other phases follow. Returns NULL if no node has. */
+ * do, other phases follow. Returns nullptr if no node has. */
 const struct move *phase_choose(struct phase *phase, const struct world *world);
 
 #endif

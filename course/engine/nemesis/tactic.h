@@ -8,8 +8,6 @@
 
 #include "common/base/random.h"
 
-#include <stdbool.h>
-
 bool tactic_is_on(const char *name);
 
 /* For tests. It lasts until the process ends, and `name` must last as long. */

@@ -58,8 +58,9 @@ static size_t count_actions(const struct reaction *reaction, enum node_action_ki
 
 /* ---- remembering ---- */
 
-/* Returns the remembered transition, or else NULL and the key for it. The first transition from a state by an
- * event may have used the time or the seed. For other values of those, the search goes on with a new key. */
+/* Returns the remembered transition, or else nullptr and the key for it. The first transition from a state by
+ * an event may have used the time or the seed. For other values of those, the search goes on with a new key.
+ */
 static const struct node_state *find_transition(const struct host *host, int node,
                                                 const struct node_state *state, struct node_event event,
                                                 uint64_t *key)
@@ -68,7 +69,7 @@ static const struct node_state *find_transition(const struct host *host, int nod
     const struct node_state *known;
 
     *key = hash_add(hash_add((uintptr_t)state, event.content->hash), source);
-    while ((known = table_get(&host->transitions, *key)) != NULL) {
+    while ((known = table_get(&host->transitions, *key)) != nullptr) {
         int64_t now_ms = known->reaction->has_clock_mark ? event.now_ms : known->event.now_ms;
         uint64_t seed = known->reaction->draws_random ? event.seed : known->event.seed;
         if (now_ms == known->event.now_ms && seed == known->event.seed) {
@@ -82,7 +83,7 @@ static const struct node_state *find_transition(const struct host *host, int nod
 /* How many times in a row this event has been an idle tick on the way to `state`. */
 static int idle_ticks_before(const struct node_state *state, struct node_event event)
 {
-    bool is_same_timer = state != NULL && event.kind == ON_TIMER && state->event.content == event.content;
+    bool is_same_timer = state != nullptr && event.kind == ON_TIMER && state->event.content == event.content;
 
     return is_same_timer ? state->idle_ticks : 0;
 }
@@ -98,12 +99,13 @@ static const struct node_state *remember(struct host *host, int node, uint64_t k
     *state = made;
     state->result = state;
     state->idle_ticks = is_idle ? 1 + idle_ticks_before(made.parent, made.event) : 0;
-    state->has_read_clock = reaction->has_clock_mark || (made.parent != NULL && made.parent->has_read_clock);
+    state->has_read_clock =
+        reaction->has_clock_mark || (made.parent != nullptr && made.parent->has_read_clock);
     table_put(&host->transitions, key, state);
     if (state->number != 0) {
         uint64_t number_key = hash_add(state->number, (uint64_t)node);
         struct node_state **first = table_get(&host->numbered_states, number_key);
-        if (first == NULL) {
+        if (first == nullptr) {
             first = memory_new(sizeof(struct node_state *));
             *first = state;
             table_put(&host->numbered_states, number_key, first);
@@ -158,18 +160,18 @@ static void write_question(struct host *host, struct host_question *question)
     const struct node_state *from = question->state;
 
     question->path_start = host->path_length;
-    for (; from != NULL && !is_held(host, from) && from->number == 0; from = from->parent) {
+    for (; from != nullptr && !is_held(host, from) && from->number == 0; from = from->parent) {
         add_to_path(host, from);
     }
     question->path_end = host->path_length;
 
-    bool continues = from != NULL && is_held(host, from);
+    bool continues = from != nullptr && is_held(host, from);
     question->copy = continues ? from->copy : spare_copy(host, question->node);
     struct host_copy *copy = &host->copies[question->copy];
     *copy = (struct host_copy){.open_questions = copy->open_questions + 1, .is_recent = true};
 
     struct host_hints hints = {.copy = has_copies(host) ? question->copy : 0,
-                               .number = from != NULL && !continues ? from->number : 0};
+                               .number = from != nullptr && !continues ? from->number : 0};
     for (size_t i = question->path_end; i-- > question->path_start; hints.number = 0) {
         host_write(host, question->node, host->path[i]->event, hints);
     }
@@ -194,7 +196,7 @@ static void ask(struct host *host, struct host_question question)
 static bool is_repeated(struct host *host, int node, const struct node_state *known,
                         const struct reaction *reaction)
 {
-    if (reaction != NULL && reaction->digest != known->reaction->digest) {
+    if (reaction != nullptr && reaction->digest != known->reaction->digest) {
         host_refuse_inconsistency(host);
         host_quote_event(host, node, known->event);
     }
@@ -202,7 +204,7 @@ static bool is_repeated(struct host *host, int node, const struct node_state *kn
 }
 
 /* Reads the answer to the question's event, and the answers to further ticks. Returns the state in which they
- * leave the copy; NULL if it is unknown. */
+ * leave the copy; nullptr if it is unknown. */
 static struct node_state *read_transitions(struct host *host, struct host_question *question)
 {
     struct node_state *state = question->state;
@@ -211,15 +213,15 @@ static struct node_state *read_transitions(struct host *host, struct host_questi
     for (int tick = 0; tick < TICKS_MAX; tick++) {
         uint64_t key, number;
         const struct reaction *reaction = host_read(host, question->node, question->event, &number);
-        if (reaction == NULL) {
-            return NULL;
+        if (reaction == nullptr) {
+            return nullptr;
         }
         if (!question->has_clock && (reaction->has_clock_mark || reaction->draws_random)) {
             host->has_asked_for_clock = true; /* host_react asks again */
-            return NULL;
+            return nullptr;
         }
         const struct node_state *known = find_transition(host, question->node, state, question->event, &key);
-        if (known == NULL) {
+        if (known == nullptr) {
             struct node_state made = {state, question->event, reaction, .number = uses_numbers ? number : 0};
             known = question->answer = remember(host, question->node, key, made);
         }
@@ -245,7 +247,7 @@ static void read_answers(struct host *host, struct host_question *question)
         }
     }
     struct node_state *state = read_transitions(host, question);
-    if (--copy->open_questions == 0 && state != NULL) {
+    if (--copy->open_questions == 0 && state != nullptr) {
         copy->state = state;
         state->copy = question->copy;
     }
@@ -261,8 +263,8 @@ static bool ignores_racing_clock(struct host *host, int node, const struct node_
     uint64_t number;
     bool is_same = true;
 
-    host->copies[copy].state = NULL;
-    for (host->path_length = 0; state != NULL; state = state->parent) {
+    host->copies[copy].state = nullptr;
+    for (host->path_length = 0; state != nullptr; state = state->parent) {
         add_to_path(host, state);
     }
     for (size_t i = host->path_length; i-- > 0; now_ms += RACING_STEP_MS) {
@@ -272,7 +274,7 @@ static bool ignores_racing_clock(struct host *host, int node, const struct node_
     }
     for (size_t i = host->path_length; i-- > 0 && is_same;) {
         const struct reaction *reaction = host_read(host, node, host->path[i]->event, &number);
-        is_same = reaction != NULL && reaction->digest == host->path[i]->reaction->digest;
+        is_same = reaction != nullptr && reaction->digest == host->path[i]->reaction->digest;
     }
     host->racing_events += host->path_length;
     return is_same;
@@ -309,7 +311,7 @@ void host_flush(struct host *host)
         read_answers(host, question);
     }
     for (struct host_question *question = host->questions; question < end && !has_failed(host); question++) {
-        if (host->mode == HOST_FROZEN && question->answer != NULL && question->answer->has_read_clock) {
+        if (host->mode == HOST_FROZEN && question->answer != nullptr && question->answer->has_read_clock) {
             check_frozen_clock(host, question->node, question->answer);
         }
     }
@@ -319,12 +321,13 @@ void host_flush(struct host *host)
 static struct host_question make_question(const struct host *host, int node, const struct node_state *state,
                                           struct node_event event)
 {
-    assert((state == NULL) == (event.kind == ON_START) || has_failed(host));
+    assert((state == nullptr) == (event.kind == ON_START) || has_failed(host));
     if (host->mode == HOST_FROZEN) {
         event.now_ms = FROZEN_MS;
     }
-    return (
-        struct host_question){.node = node, .state = state != NULL ? state->result : NULL, .event = event};
+    return (struct host_question){.node = node,
+                                  .state = state != nullptr ? state->result : nullptr,
+                                  .event = event};
 }
 
 static const struct node_state *look_up(const struct host *host, struct host_question *question)
@@ -341,15 +344,15 @@ static bool asks_again(const struct host *host)
  * repeat all events of the node, so the cost of a run would grow with the square of its length. */
 static bool was_just_answered(const struct host *host, const struct node_state *known)
 {
-    return known != NULL && known == host->last_answer && is_held(host, known->result);
+    return known != nullptr && known == host->last_answer && is_held(host, known->result);
 }
 
 bool host_prepare(struct host *host, int node, const struct node_state *state, struct node_event event)
 {
     struct host_question question = make_question(host, node, state, event);
-    bool can_wait = !asks_again(host) && (has_copies(host) || (state != NULL && state->number != 0));
+    bool can_wait = !asks_again(host) && (has_copies(host) || (state != nullptr && state->number != 0));
 
-    if (!can_wait || has_failed(host) || look_up(host, &question) != NULL) {
+    if (!can_wait || has_failed(host) || look_up(host, &question) != nullptr) {
         return true;
     }
     for (size_t i = 0; i < host->question_count; i++) {
@@ -368,9 +371,9 @@ const struct reaction *host_react(struct host *host, int node, const struct node
     const struct node_state *known = look_up(host, &question);
 
     if (asks_again(host) && !was_just_answered(host, known)) {
-        known = NULL;
+        known = nullptr;
     }
-    while (known == NULL && !has_failed(host)) {
+    while (known == nullptr && !has_failed(host)) {
         ask(host, question);
         host_flush(host);
         known = look_up(host, &question);
@@ -386,12 +389,12 @@ const struct reaction *host_react(struct host *host, int node, const struct node
 const struct reaction *host_trace_lines(struct host *host, int node, const struct node_event *events,
                                         size_t count)
 {
-    const struct reaction *reaction = NULL;
+    const struct reaction *reaction = nullptr;
     int copy = spare_copy(host, node);
     uint64_t number;
 
     host_crash(host, node);
-    host->copies[copy].state = NULL;
+    host->copies[copy].state = nullptr;
     for (size_t i = 0; i < count && !has_failed(host) && host_start(host, node); i++) {
         struct node_event event = events[i];
         event.now_ms = host->mode == HOST_FROZEN ? FROZEN_MS : event.now_ms;
@@ -400,14 +403,14 @@ const struct reaction *host_trace_lines(struct host *host, int node, const struc
                                        .wants_lines = i + 1 == count && host_has_library(host)});
         reaction = host_read(host, node, event, &number);
     }
-    return has_failed(host) ? NULL : reaction;
+    return has_failed(host) ? nullptr : reaction;
 }
 
 void host_crash(struct host *host, int node)
 {
     if (host->mode == HOST_APART) {
         dialogue_stop(&host->programs[node]);
-        host->copies[node].state = NULL;
+        host->copies[node].state = nullptr;
     }
 }
 
@@ -422,5 +425,5 @@ void host_close(struct host *host)
     buffer_free(&host->answer);
     free(host->questions);
     free(host->path);
-    *host = (struct host){0};
+    *host = (struct host){};
 }

@@ -28,7 +28,7 @@ struct node_event {
     uint64_t seed;                /* of the random numbers that the node draws in this step */
 };
 
-struct node_state; /* NULL is a node that has not started */
+struct node_state; /* nullptr is a node that has not started */
 
 enum host_mode {
     HOST_FROZEN,    /* as HOST_NUMBERED, but all events have the same time */
@@ -51,7 +51,7 @@ struct host {
     struct dialogue programs[NODES_MAX];
     enum dialogue_status silence; /* why the host has interrupted the program */
     struct host_copy {
-        const struct node_state *state; /* NULL if it is unknown, as during a question */
+        const struct node_state *state; /* nullptr if it is unknown, as during a question */
         int open_questions;
         bool is_recent;
     } copies[HOST_COPIES];
@@ -81,7 +81,7 @@ void host_flush(struct host *host);
 
 /* Gives a new node these events, of which the first is its start. The reaction to the last one also has
  * actions NODE_RUNS_LINE: each line that runs in Python, and the lines that act in the other libraries. Call
- * it only between runs. Returns NULL after a fatal error. */
+ * it only between runs. Returns nullptr after a fatal error. */
 const struct reaction *host_trace_lines(struct host *host, int node, const struct node_event *events,
                                         size_t count);
 

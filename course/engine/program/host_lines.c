@@ -14,7 +14,7 @@
 void host_quote_event(struct host *host, int node, struct node_event event)
 {
     struct buffer *details = &host->fatal_error->details;
-    struct buffer content = {0};
+    struct buffer content = {};
 
     if (event.kind != ON_START) {
         body_show(&content, symbol_text(event.content));
@@ -42,7 +42,7 @@ void host_quote_event(struct host *host, int node, struct node_event event)
 
 static const char *place_or_main(const struct host *host, const struct symbol *place)
 {
-    return place != NULL && place->length > 0 ? place->string : host->solution->main;
+    return place != nullptr && place->length > 0 ? place->string : host->solution->main;
 }
 
 static void refuse_loop(struct host *host, const struct symbol *place)
@@ -73,7 +73,7 @@ static void refuse_size(struct host *host, const struct symbol *place)
               place_or_main(host, place));
 }
 
-/* `place` is the file and line at which the library says that it is stuck, or NULL. */
+/* `place` is the file and line at which the library says that it is stuck, or nullptr. */
 static void refuse_silence(struct host *host, const struct dialogue *program, enum dialogue_status status,
                            const struct symbol *place)
 {
@@ -173,7 +173,7 @@ static uint64_t take_number(struct buffer *answer)
     struct text parts[2];
     int64_t number;
 
-    if (opening == NULL || opening == answer->bytes || answer->bytes[answer->length - 1] != ']') {
+    if (opening == nullptr || opening == answer->bytes || answer->bytes[answer->length - 1] != ']') {
         return 0;
     }
     struct text before = {answer->bytes, (size_t)(opening - answer->bytes)};
@@ -194,15 +194,15 @@ static const struct reaction *parse(struct host *host, struct text answer)
     struct reaction *reaction = table_get(&host->reactions, key);
     struct text wrong;
 
-    if (reaction != NULL) {
+    if (reaction != nullptr) {
         return reaction;
     }
     reaction = reaction_parse(answer, &wrong);
-    if (reaction == NULL) {
+    if (reaction == nullptr) {
         error_set(fatal_error_blame(host->fatal_error, BLAME_STUDENT), ERROR_NOT_JSON,
                   "%.100s wrote something that is no action of a node", host->solution->main);
         fatal_error_quote(host->fatal_error, wrong);
-        return NULL;
+        return nullptr;
     }
     reaction->reads_clock = reaction->has_clock_mark && host->mode != HOST_FROZEN;
     table_put(&host->reactions, key, reaction);
@@ -241,14 +241,14 @@ static enum dialogue_status read_line(struct host *host, struct dialogue *progra
         host->silence = status;
         dialogue_interrupt(program);
     }
-    bool has_line = text_find_last(dialogue_unread(program), '\n') != NULL;
+    bool has_line = text_find_last(dialogue_unread(program), '\n') != nullptr;
     return has_line ? dialogue_read(program, line) : host->silence;
 }
 
 const struct reaction *host_read(struct host *host, int node, struct node_event event, uint64_t *number)
 {
     struct dialogue *program = program_of(host, node);
-    const struct reaction *reaction = NULL;
+    const struct reaction *reaction = nullptr;
     struct text line;
     enum dialogue_status status = read_line(host, program, &line);
 
@@ -258,12 +258,12 @@ const struct reaction *host_read(struct host *host, int node, struct node_event 
         *number = take_number(&host->answer);
         reaction = parse(host, buffer_text(&host->answer));
     } else {
-        refuse_silence(host, program, status, NULL);
+        refuse_silence(host, program, status, nullptr);
     }
-    if (reaction != NULL && refuse_excess(host, program, reaction)) {
-        reaction = NULL;
+    if (reaction != nullptr && refuse_excess(host, program, reaction)) {
+        reaction = nullptr;
     }
-    if (reaction == NULL) {
+    if (reaction == nullptr) {
         host_quote_event(host, node, event);
     }
     return reaction;

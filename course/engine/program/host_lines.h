@@ -33,7 +33,7 @@ bool host_start(struct host *host, int node);
 /* The program gets the line with the next host_read. */
 void host_write(struct host *host, int node, struct node_event event, struct host_hints hints);
 
-/* Reads the answer to `event`, and its state number or 0. Returns NULL after a fatal error. */
+/* Reads the answer to `event`, and its state number or 0. Returns nullptr after a fatal error. */
 const struct reaction *host_read(struct host *host, int node, struct node_event event, uint64_t *number);
 
 /* Adds the event to the details of the fatal error. */

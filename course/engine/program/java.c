@@ -52,7 +52,7 @@ const char *java_path(const char *folder, const char *path)
 /* Returns 17 for "javac 17.0.2", 1 for "javac 1.8.0", and 0 if javac fails. */
 static int64_t find_java_version(void)
 {
-    struct buffer output = {0};
+    struct buffer output = {};
     int64_t version = 0;
     int status =
         subprocess_run(&(struct subprocess){.arguments = LIST_OF("javac", JAVA_FLAGS("-J"), "-version"),
@@ -61,8 +61,8 @@ static int64_t find_java_version(void)
                                             .captured = &output});
     const char *line = strstr(buffer_string(&output), "javac ");
 
-    if (status == 0 && line != NULL) {
-        version = strtol(line + strlen("javac "), NULL, 10);
+    if (status == 0 && line != nullptr) {
+        version = strtol(line + strlen("javac "), nullptr, 10);
     }
     buffer_free(&output);
     return version;

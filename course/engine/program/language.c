@@ -21,7 +21,7 @@ static const struct {
 
 char *language_lower_ending(char *path)
 {
-    for (char *at = strrchr(path, '.'); at != NULL && *at != '\0'; at++) {
+    for (char *at = strrchr(path, '.'); at != nullptr && *at != '\0'; at++) {
         *at = (char)tolower((unsigned char)*at);
     }
     return path;
@@ -31,7 +31,7 @@ enum language language_of(const char *path)
 {
     const char *point = strrchr(language_lower_ending(PATH_OF("%s", path)), '.');
 
-    for (size_t language = 0; point != NULL && language < LANGUAGE_UNKNOWN; language++) {
+    for (size_t language = 0; point != nullptr && language < LANGUAGE_UNKNOWN; language++) {
         if (text_is_one_of(text_of(point + 1), languages[language].endings)) {
             return language;
         }
@@ -72,7 +72,7 @@ bool language_is_installed(enum language language, struct fatal_error *fatal_err
                   "a solution in C needs Linux: use Docker or WSL, as README.md describes");
         return false;
     }
-    for (const char *const *program = languages[language].programs; *program != NULL; program++) {
+    for (const char *const *program = languages[language].programs; *program != nullptr; program++) {
         if (!system_has_command(*program)) {
             refuse_missing(language, *program, fatal_error);
             return false;

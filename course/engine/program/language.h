@@ -17,7 +17,7 @@ char *language_lower_ending(char *path);
 const char *language_title(enum language language);
 const char *language_folder(enum language language);
 
-/* The programs that the language needs, such as javac and java. The list ends with NULL. */
+/* The programs that the language needs, such as javac and java. The list ends with nullptr. */
 const char *const *language_programs(enum language language);
 
 /* Returns false, after a fatal error with advice, if this machine lacks a program that the language needs. */

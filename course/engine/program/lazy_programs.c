@@ -48,8 +48,8 @@ static void add_script(struct buffer *out, const struct exercise_client *client)
     buffer_add_string(out, "SCRIPTS.append([");
     for (int i = 0; i < client->length; i++) {
         const struct script_item *item = &client->script[i];
-        const char *words =
-            item->awaited != NULL ? STRING_OF("await %s", item->awaited->string) : item->request.type->string;
+        const char *words = item->awaited != nullptr ? STRING_OF("await %s", item->awaited->string)
+                                                     : item->request.type->string;
         json_add_string(out, i > 0 ? ", " : "", text_of(words));
     }
     buffer_add_string(out, "])\n");
@@ -92,7 +92,7 @@ static bool write_source(const char *folder, const char *name, const struct buff
     return succeeds(file_replace(path, buffer_text(content), 0666), path, fatal_error);
 }
 
-/* Returns a folder in the cache that has both files, or NULL after a fatal error. */
+/* Returns a folder in the cache that has both files, or nullptr after a fatal error. */
 static const char *store(const char *name, const struct buffer *program, const struct buffer *answers,
                          struct fatal_error *fatal_error)
 {
@@ -104,16 +104,16 @@ static const char *store(const char *name, const struct buffer *program, const s
         cache_enter(&entry, folder, version) || (write_source(folder, name, program, fatal_error) &&
                                                  write_source(folder, ANSWERS_FILE, answers, fatal_error));
     cache_leave(&entry, is_complete);
-    return is_complete ? folder : NULL;
+    return is_complete ? folder : nullptr;
 }
 
 bool lazy_program_build(struct solution *solution, const struct exercise *exercise, size_t index,
                         struct fatal_error *fatal_error)
 {
     const char *name = programs[index].file;
-    const char *folder = NULL;
-    struct buffer program = {0};
-    struct buffer answers = {0};
+    const char *folder = nullptr;
+    struct buffer program = {};
+    struct buffer answers = {};
 
     *solution = (struct solution){.language = LANGUAGE_UNKNOWN};
     if (read_source(exercise->home, name, &program, fatal_error) &&
@@ -123,7 +123,7 @@ bool lazy_program_build(struct solution *solution, const struct exercise *exerci
     }
     buffer_free(&program);
     buffer_free(&answers);
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return false;
     }
     const char *const *files = LIST_OF(PATH_OF("%s/%s", folder, name));

@@ -26,7 +26,7 @@ static const struct symbol *name_of(struct text json)
 {
     const struct symbol *name = body_string(json);
 
-    return name != NULL || json.bytes == NULL ? name : symbol_of(json);
+    return name != nullptr || json.bytes == nullptr ? name : symbol_of(json);
 }
 
 /* Drops a fraction, and brings the time into the range of timers. */
@@ -54,7 +54,7 @@ static bool read_timer(struct node_action *action, const struct text *parts, int
         return false;
     }
     action->target = body_string(parts[4]);
-    action->written_ms = action->target != NULL ? symbol_of(longer) : NULL;
+    action->written_ms = action->target != nullptr ? symbol_of(longer) : nullptr;
     if (action->high_ms < action->low_ms) {
         action->high_ms = action->low_ms;
     }
@@ -118,7 +118,7 @@ static uint64_t digest_of(const struct node_action *action, struct text json)
 /* Reads one item of an answer: an action, or a mark. */
 static bool read_item(struct reaction *reaction, struct text json)
 {
-    struct text parts[PARTS_MAX] = {0};
+    struct text parts[PARTS_MAX] = {};
     int count = body_items(json, parts, PARTS_MAX);
     struct node_action *action = &reaction->actions[reaction->count];
 
@@ -139,20 +139,20 @@ static bool read_item(struct reaction *reaction, struct text json)
 
 struct reaction *reaction_parse(struct text answer, struct text *wrong)
 {
-    int count = text_is_utf8(answer) ? body_items(answer, NULL, 0) : -1;
+    int count = text_is_utf8(answer) ? body_items(answer, nullptr, 0) : -1;
     struct json_scan scan = json_scan_of(answer);
 
     *wrong = answer;
     if (count < 0) {
-        return NULL;
+        return nullptr;
     }
     struct reaction *reaction = memory_new(sizeof *reaction + (size_t)count * sizeof *reaction->actions);
-    *reaction = (struct reaction){0};
+    *reaction = (struct reaction){};
     json_scan_enter(&scan, '[');
     while (json_scan_item(&scan) && json_scan_skip(&scan, wrong)) {
         if (!read_item(reaction, *wrong)) {
             free(reaction);
-            return NULL;
+            return nullptr;
         }
     }
     return reaction;

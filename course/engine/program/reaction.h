@@ -29,11 +29,11 @@ struct node_action {
     int low_ms, high_ms;             /* of a timer */
     const struct symbol *written_ms; /* a timer's longer time, as the node wrote it; only with a `target` */
 
-    /* A body's type (NULL without one), a key, a timer, a printed line, an error, or a forbidden thing. */
+    /* A body's type (nullptr without one), a key, a timer, a printed line, an error, or a forbidden thing. */
     const struct symbol *name;
-    const struct symbol *body;       /* JSON: what is sent, saved or output, or a timer's name */
-    const struct symbol *target;     /* the receiver as the node wrote it; or a file and line; may be NULL */
-    const struct symbol *portuguese; /* an error in Portuguese; may be NULL */
+    const struct symbol *body;   /* JSON: what is sent, saved or output, or a timer's name */
+    const struct symbol *target; /* the receiver as the node wrote it; or a file and line; may be nullptr */
+    const struct symbol *portuguese; /* an error in Portuguese; may be nullptr */
 };
 
 struct reaction {
@@ -52,8 +52,8 @@ static inline bool node_action_is_visible(const struct node_action *action)
     return action->kind == NODE_SENDS || action->kind == NODE_SAVES || action->kind == NODE_OUTPUTS;
 }
 
-/* Parses a list of actions. The caller frees the result with free(). For a wrong answer it returns NULL, and
- * `wrong` is the part of the answer that is wrong. */
+/* Parses a list of actions. The caller frees the result with free(). For a wrong answer it returns nullptr,
+ * and `wrong` is the part of the answer that is wrong. */
 struct reaction *reaction_parse(struct text answer, struct text *wrong);
 
 #endif

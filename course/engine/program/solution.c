@@ -26,9 +26,9 @@ struct builder {
 
 static int write_copy(const char *path, struct text content)
 {
-    directory_make(FOLDER_OF(path), "HOME", NULL);
+    directory_make(FOLDER_OF(path), "HOME", nullptr);
     FILE *file = fopen(path, "wb");
-    if (file == NULL) {
+    if (file == nullptr) {
         return errno;
     }
     bool is_written = content.length == 0 || fwrite(content.bytes, content.length, 1, file) == 1;
@@ -118,7 +118,7 @@ static bool build(struct builder *builder)
                               builder->fatal_error)) {
         return false;
     }
-    if (!(solution->folder != NULL ? fill_folder(builder) : fill_cache(builder))) {
+    if (!(solution->folder != nullptr ? fill_folder(builder) : fill_cache(builder))) {
         return false;
     }
     set_command(solution, &builder->library, builder->options);
@@ -131,7 +131,7 @@ static bool use_executable(struct solution *solution, const struct solution_opti
     const char *file = options->files[0];
     char path[PATH_MAX];
 
-    if (options->files[1] != NULL || options->prefix != NULL || language_of(file) != LANGUAGE_UNKNOWN ||
+    if (options->files[1] != nullptr || options->prefix != nullptr || language_of(file) != LANGUAGE_UNKNOWN ||
         !system_resolve(file, path) || !system_is_program(path)) {
         return false;
     }

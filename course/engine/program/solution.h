@@ -11,20 +11,20 @@
 
 struct solution_options {
     const char *home;         /* the folder `exercises` */
-    const char *const *files; /* ends with NULL; the solution in a folder may lie below it */
+    const char *const *files; /* ends with nullptr; the solution in a folder may lie below it */
 
-    /* An absolute path for the copies and the compiler's results. With NULL they go into the user's cache,
+    /* An absolute path for the copies and the compiler's results. With nullptr they go into the user's cache,
      * and are made again only after a change. */
     const char *build_folder;
 
-    /* Words before every command that compiles or runs the student's code, such as a sandbox; or NULL. The
+    /* Words before every command that compiles or runs the student's code, such as a sandbox; or nullptr. The
      * commands name files in `home` by their absolute paths, and all others relative to the build folder,
      * which is their working directory. The words must pass on the environment. With a prefix, the
      * solution gets only `files`: its imports must not make the lab read outside the sandbox. */
     const char *const *prefix;
 
     /* An absolute path where the Java library is compiled, without `prefix`, and kept for other solutions.
-     * The commands name it, too. With NULL it is below the build folder, or in the user's cache. */
+     * The commands name it, too. With nullptr it is below the build folder, or in the user's cache. */
     const char *library_folder;
 
     bool is_real; /* the command runs one node on real sockets, and not all nodes for the simulation */

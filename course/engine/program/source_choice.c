@@ -27,21 +27,21 @@ static struct text stem_of(const char *path)
 static struct text parent_of(struct text folder)
 {
     const char *slash =
-        folder.length > 0 ? text_find_last((struct text){folder.bytes, folder.length - 1}, '/') : NULL;
+        folder.length > 0 ? text_find_last((struct text){folder.bytes, folder.length - 1}, '/') : nullptr;
 
-    return (struct text){folder.bytes, slash != NULL ? (size_t)(slash + 1 - folder.bytes) : 0};
+    return (struct text){folder.bytes, slash != nullptr ? (size_t)(slash + 1 - folder.bytes) : 0};
 }
 
-/* The rest of the path, or NULL if it is not below the folder. */
+/* The rest of the path, or nullptr if it is not below the folder. */
 static const char *path_below(struct text folder, const char *path)
 {
-    return strncmp(path, folder.bytes, folder.length) == 0 ? path + folder.length : NULL;
+    return strncmp(path, folder.bytes, folder.length) == 0 ? path + folder.length : nullptr;
 }
 
 /* The deepest folder that holds both. */
 static struct text common_folder(struct text folder, const char *path)
 {
-    while (path_below(folder, path) == NULL) {
+    while (path_below(folder, path) == nullptr) {
         folder = parent_of(folder);
     }
     return folder;
@@ -136,7 +136,7 @@ static bool is_hidden(const struct source_pool *pool, const struct source *user,
     for (size_t i = 0; owner != user && i < pool->count; i++) {
         const struct source *other = pool->items[i];
         const struct definition *rival = source_find_definition(other, name);
-        bool is_rival = rival != NULL && rival != heir && other != owner && can_see(user, other);
+        bool is_rival = rival != nullptr && rival != heir && other != owner && can_see(user, other);
         if (is_rival && (other == user || is_nearer(user, other, owner))) {
             return true;
         }
@@ -172,7 +172,7 @@ static void mark_node(struct source_pool *pool, const struct source *owner, stru
 
 static bool defines(const struct source *source, const char *name)
 {
-    return source_find_definition(source, text_of(name)) != NULL;
+    return source_find_definition(source, text_of(name)) != nullptr;
 }
 
 /* If the handlers of a node in C are in several files, the one with on_message is the main file. */
@@ -247,7 +247,7 @@ static void look_into(struct chooser *chooser, struct text top, struct text more
     const char *folder = PATH_OF("%.*s%.*s%s", (int)top.length, top.bytes, (int)more.length, more.bytes,
                                  more.length > 0 ? "/" : "");
 
-    if (chooser->pool->add_folder != NULL) {
+    if (chooser->pool->add_folder != nullptr) {
         chooser->pool->add_folder(chooser->pool, folder, is_deep);
     }
 }
@@ -259,7 +259,7 @@ static void add_module(struct chooser *chooser, struct text name)
     for (size_t i = 0; i < chooser->pool->count; i++) {
         const struct source *source = chooser->pool->items[i];
         const char *path = path_below(chooser->top, source->path);
-        if (source->language == LANGUAGE_PYTHON && path != NULL && text_equal(stem_of(path), name)) {
+        if (source->language == LANGUAGE_PYTHON && path != nullptr && text_equal(stem_of(path), name)) {
             source_choice_add(chooser->choice, source);
         }
     }
@@ -298,7 +298,7 @@ static void add_path(struct chooser *chooser, const struct source *user, struct 
     for (size_t i = 0; i < chooser->pool->count; i++) {
         const struct source *source = chooser->pool->items[i];
         const char *ending = path_below(text_of(wanted), source->path);
-        bool is_named = ending != NULL &&
+        bool is_named = ending != nullptr &&
                         (ending[0] == '\0' || text_is_one_of(text_of(ending), ".js .cjs .mjs /index.js"));
         if (is_named && source->language == user->language) {
             source_choice_add(chooser->choice, source);
@@ -313,7 +313,7 @@ static void add_paths(struct chooser *chooser, const struct source *user)
 {
     struct text code = buffer_text(&user->code);
 
-    for (struct text string; (string = source_take_string(&code)).bytes != NULL;) {
+    for (struct text string; (string = source_take_string(&code)).bytes != nullptr;) {
         bool may_be_path = text_contains(string, text_of(user->language == LANGUAGE_C ? ".h" : "./"));
         if (may_be_path) {
             add_path(chooser, user, string);
@@ -327,7 +327,7 @@ static struct text package_folder(struct text package)
     char folder[PATH_MAX];
 
     text_copy(folder, sizeof folder, package);
-    for (char *point; (point = strchr(folder, '.')) != NULL;) {
+    for (char *point; (point = strchr(folder, '.')) != nullptr;) {
         *point = '/';
     }
     return symbol_text(symbol_of_string(folder));
@@ -358,7 +358,7 @@ static bool is_defined(const struct source_choice *choice, struct text name)
 {
     for (size_t i = 0; i < choice->count; i++) {
         const struct definition *definition = source_find_definition(choice->items[i].source, name);
-        if (definition != NULL && !definition->is_inner) {
+        if (definition != nullptr && !definition->is_inner) {
             return true;
         }
     }
@@ -368,7 +368,7 @@ static bool is_defined(const struct source_choice *choice, struct text name)
 /* True if `user` needs a class, a function or a variable of this name from another file. */
 static bool needs(const struct source *user, struct text name)
 {
-    if (source_find_definition(user, name) != NULL) {
+    if (source_find_definition(user, name) != nullptr) {
         return false;
     }
     if (user->language == LANGUAGE_JAVA) {
@@ -382,17 +382,17 @@ static bool needs(const struct source *user, struct text name)
     return false;
 }
 
-/* Returns a definition of `other` that `user` needs, or NULL. A file that repeats a class or a handler of the
- * solution is another version of a chosen file, and offers nothing. */
+/* Returns a definition of `other` that `user` needs, or nullptr. A file that repeats a class or a handler of
+ * the solution is another version of a chosen file, and offers nothing. */
 static const struct definition *find_offer(const struct chooser *chooser, const struct source *user,
                                            const struct source *other)
 {
     bool is_java = user->language == LANGUAGE_JAVA;
     bool is_beside = text_equal(folder_of(other->path), folder_of(chooser->main->path));
-    const struct definition *offer = NULL;
+    const struct definition *offer = nullptr;
 
     if (other->language != user->language || (is_java ? !can_see(user, other) : defines(other, "main"))) {
-        return NULL;
+        return nullptr;
     }
     for (size_t d = 0; d < other->definition_count; d++) {
         const struct definition *definition = &other->definitions[d];
@@ -403,7 +403,7 @@ static const struct definition *find_offer(const struct chooser *chooser, const 
         if (!is_defined(chooser->choice, definition->name)) {
             offer = (is_handler && is_beside) || needs(user, definition->name) ? definition : offer;
         } else if (is_java || is_handler) {
-            return NULL;
+            return nullptr;
         }
     }
     return offer;
@@ -415,20 +415,20 @@ static void add_definitions(struct chooser *chooser, const struct source *user)
     const struct source *origin = user->language == LANGUAGE_C ? chooser->main : user; /* not a header */
 
     while (!chooser->choice->is_full) {
-        const struct source *best = NULL;
+        const struct source *best = nullptr;
         for (size_t i = 0; i < chooser->pool->count; i++) {
             const struct source *other = chooser->pool->items[i];
             const struct definition *offer = find_offer(chooser, user, other);
-            if (offer == NULL) {
+            if (offer == nullptr) {
                 continue;
             }
             bool has_its_name = text_equal(offer->name, stem_of(path_name(other->path)));
-            if (best == NULL || is_nearer(origin, other, best) ||
+            if (best == nullptr || is_nearer(origin, other, best) ||
                 (has_its_name && !is_nearer(origin, best, other))) {
                 best = other;
             }
         }
-        if (best == NULL) {
+        if (best == nullptr) {
             return;
         }
         source_choice_add(chooser->choice, best);
@@ -476,7 +476,7 @@ static const char *name_copy(const struct chooser *chooser, const struct source 
     if (source->language == LANGUAGE_JAVA) {
         return name_java_copy(source);
     }
-    bool stays_inside = below != NULL && strstr(below, "../") == NULL;
+    bool stays_inside = below != nullptr && strstr(below, "../") == nullptr;
     char *name = PATH_OF("%s", stays_inside ? below : path_name(source->path));
 
     /* An #include spells the name of a header as it is. */

@@ -12,7 +12,7 @@ struct source_pool {
     size_t count, capacity;
 
     /* Adds the files of a folder in which the choice is about to look; with `is_deep`, also those below it.
-     * `folder` ends with a slash. NULL if the pool is complete. */
+     * `folder` ends with a slash. nullptr if the pool is complete. */
     void (*add_folder)(struct source_pool *pool, const char *folder, bool is_deep);
 };
 

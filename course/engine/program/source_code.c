@@ -30,7 +30,7 @@ static const char *skip_past(const char *at, const char *end)
 {
     const char *found = strstr(at, end);
 
-    return found != NULL ? found + strlen(end) : at + strlen(at);
+    return found != nullptr ? found + strlen(end) : at + strlen(at);
 }
 
 /* The end of the comment that begins at `at`; `at` if none does. Python's long strings count as comments. */
@@ -78,7 +78,8 @@ struct text source_take_identifier(struct text *rest, const char *more)
         start++;
     }
     size_t end = start;
-    while (end < rest->length && (is_word_byte(rest->bytes[end]) || strchr(more, rest->bytes[end]) != NULL)) {
+    while (end < rest->length &&
+           (is_word_byte(rest->bytes[end]) || strchr(more, rest->bytes[end]) != nullptr)) {
         end++;
     }
     struct text word = {rest->bytes + start, end - start};
@@ -91,7 +92,7 @@ struct text source_take_string(struct text *rest)
     const char *start = rest->bytes + strcspn(rest->bytes, "\"'");
 
     if (*start == '\0') {
-        return (struct text){NULL, 0};
+        return (struct text){nullptr, 0};
     }
     const char *end = skip_string(start);
     size_t length = (size_t)(end - start) - 1;
@@ -208,7 +209,7 @@ static struct text take_parents(struct scanner *scanner, enum language language)
     take_brackets(scanner, '<', '>');
     bool has_parent = take_if(scanner, "extends");
     const char *start = scanner->at;
-    while (has_parent && strchr("{<", next_byte(scanner)) == NULL && !take_if(scanner, "implements")) {
+    while (has_parent && strchr("{<", next_byte(scanner)) == nullptr && !take_if(scanner, "implements")) {
         take_token(scanner);
     }
     return (struct text){start, (size_t)(scanner->at - start)};
@@ -218,7 +219,7 @@ static void scan_classes(struct source *source)
 {
     const char *keywords = source->language == LANGUAGE_JAVA ? "class record enum interface" : "class";
     struct scanner scanner = {source->code.bytes, 0};
-    struct definition next = {0};
+    struct definition next = {};
 
     for (struct text token; (token = take_token(&scanner)).length > 0;) {
         if (text_is(token, "package") && source->language == LANGUAGE_JAVA) {
@@ -236,7 +237,7 @@ static void scan_classes(struct source *source)
         next.is_public |= text_is(token, "public");
         next.is_abstract |= text_is(token, "abstract");
         if (!is_word_byte(token.bytes[0])) {
-            next = (struct definition){0};
+            next = (struct definition){};
         }
     }
 }
@@ -252,7 +253,7 @@ static void skip_directive(struct scanner *scanner)
 static void scan_functions_and_variables(struct source *source)
 {
     struct scanner scanner = {source->code.bytes, 0};
-    struct definition next = {0};
+    struct definition next = {};
 
     for (struct text token; (token = take_token(&scanner)).length > 0;) {
         bool may_be_name = scanner.braces == 0 && is_word_byte(token.bytes[0]);
@@ -260,7 +261,7 @@ static void scan_functions_and_variables(struct source *source)
         if (text_is(token, "#")) {
             skip_directive(&scanner);
         } else if (text_is_one_of(token, "; }")) {
-            next = (struct definition){0};
+            next = (struct definition){};
         } else if (text_is(token, "static")) {
             next.is_inner = true;
         } else if (text_is(token, "extern")) {
@@ -269,7 +270,7 @@ static void scan_functions_and_variables(struct source *source)
             take_brackets(&scanner, '(', ')');
             next.is_declaration = next_byte(&scanner) != '{';
             add_definition(source, next);
-        } else if (may_be_name && strchr("=;,[", next_byte(&scanner)) != NULL) {
+        } else if (may_be_name && strchr("=;,[", next_byte(&scanner)) != nullptr) {
             add_definition(source, next);
         }
     }
@@ -304,14 +305,14 @@ const struct definition *source_find_definition(const struct source *source, str
             return &source->definitions[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool source_defines_node(const struct source *source)
 {
     if (source->language == LANGUAGE_C) {
-        return source_find_definition(source, text_of("on_message")) != NULL ||
-               source_find_definition(source, text_of("on_request")) != NULL;
+        return source_find_definition(source, text_of("on_message")) != nullptr ||
+               source_find_definition(source, text_of("on_request")) != nullptr;
     }
     for (size_t i = 0; i < source->definition_count; i++) {
         if (source_text_has_word(source->definitions[i].parents, text_of("Node"))) {
@@ -346,6 +347,6 @@ bool source_is_library(const struct source *source)
         return is_interface || source_has_word(source, text_of("ordem_inside"));
     }
     bool has_own_classes =
-        source->definition_count > 0 && source_find_definition(source, text_of("Node")) == NULL;
+        source->definition_count > 0 && source_find_definition(source, text_of("Node")) == nullptr;
     return text_is(text_take(&name, '.'), "ordem") && !has_own_classes && !source_defines_node(source);
 }

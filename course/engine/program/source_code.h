@@ -38,7 +38,7 @@ void source_free(struct source *source);
 /* Takes the next word, which may also have the characters of `more`. It is empty at the end. */
 struct text source_take_identifier(struct text *rest, const char *more);
 
-/* Takes the next string in quotes, and returns it without them. Its bytes are NULL at the end. */
+/* Takes the next string in quotes, and returns it without them. Its bytes are nullptr at the end. */
 struct text source_take_string(struct text *rest);
 
 /* Takes the next word, string or other character of a source's code. It is empty at the end. */
@@ -47,7 +47,7 @@ struct text source_take_token(const char **rest);
 bool source_text_has_word(struct text code, struct text word);
 bool source_has_word(const struct source *source, struct text word);
 
-/* The definition of this name that is no mere declaration, or NULL. */
+/* The definition of this name that is no mere declaration, or nullptr. */
 const struct definition *source_find_definition(const struct source *source, struct text name);
 
 /* True if a class of the source extends Node itself; in C, if it defines on_message or on_request. */

@@ -16,7 +16,7 @@
 static void walk(const char *folder, size_t top_length, int depth,
                  void (*visit)(void *, const char *, const char *), void *context)
 {
-    struct arguments names = {0};
+    struct arguments names = {};
 
     system_list(folder, &names);
     for (size_t i = 0; depth < DEPTH_MAX && i < names.count; i++) {
@@ -40,7 +40,7 @@ void source_files_walk(const char *folder, void (*visit)(void *, const char *, c
 
 /* ---- the pool ---- */
 
-/* Returns the file in the pool, or NULL for a copy of the library. `path` is absolute. */
+/* Returns the file in the pool, or nullptr for a copy of the library. `path` is absolute. */
 static struct source *add_file(struct source_pool *pool, const char *path)
 {
     const char *known_path = symbol_of_string(path)->string;
@@ -55,7 +55,7 @@ static struct source *add_file(struct source_pool *pool, const char *path)
     source_scan(&source);
     if (source_is_library(&source)) {
         source_free(&source);
-        return NULL;
+        return nullptr;
     }
     struct source *added = memory_new(sizeof *added);
     *added = source;
@@ -63,9 +63,8 @@ static struct source *add_file(struct source_pool *pool, const char *path)
     return added;
 }
 
-static void visit_file(void *pool, const char *path, const char *name)
+static void visit_file(void *pool, const char *path, const char *)
 {
-    (void)name;
     if (language_of(path) != LANGUAGE_UNKNOWN) {
         add_file(pool, path);
     }
@@ -76,7 +75,7 @@ static void add_folder(struct source_pool *pool, const char *folder, bool is_dee
 {
     struct source_files *sources = (struct source_files *)pool;
     enum language language = sources->choice.items[0].source->language;
-    struct arguments names = {0};
+    struct arguments names = {};
 
     for (size_t i = 0; i < sources->folders.count; i++) {
         if (strcmp(sources->folders.items[i], folder) == 0) {
@@ -136,7 +135,7 @@ static const char *shown_name(const struct source *source, const char *argument)
 static const struct source *find_main(struct source_pool *pool, const char *argument,
                                       struct fatal_error *fatal_error)
 {
-    const struct source *found = NULL;
+    const struct source *found = nullptr;
     bool only_tests = true;
 
     source_pool_find_nodes(pool);
@@ -151,7 +150,7 @@ static const struct source *find_main(struct source_pool *pool, const char *argu
         if (!source->is_main || (source->is_aside && !only_tests)) {
             continue;
         }
-        if (found != NULL) {
+        if (found != nullptr) {
             error_set(fatal_error_blame(fatal_error, BLAME_STUDENT), ERROR_CONFIG,
                       "both %.100s and %.100s define a node: give only one of them",
                       shown_name(found, argument), shown_name(source, argument));
@@ -159,7 +158,7 @@ static const struct source *find_main(struct source_pool *pool, const char *argu
         }
         found = source;
     }
-    return found != NULL ? found : pool->items[0];
+    return found != nullptr ? found : pool->items[0];
 }
 
 static void check_size(const struct source_choice *choice, struct fatal_error *fatal_error)
@@ -186,7 +185,7 @@ bool source_files_collect(struct source_files *sources, const struct solution_op
     const char *const *files = options->files;
     struct source_pool *pool = &sources->pool;
 
-    for (const char *const *file = files; *file != NULL; file++) {
+    for (const char *const *file = files; *file != nullptr; file++) {
         add_argument(pool, *file, fatal_error);
     }
     if (pool->count == 0) {
@@ -203,7 +202,7 @@ bool source_files_collect(struct source_files *sources, const struct solution_op
                 source_choice_add(&sources->choice, pool->items[i]);
             }
         }
-        pool->add_folder = options->prefix == NULL ? add_folder : NULL;
+        pool->add_folder = options->prefix == nullptr ? add_folder : nullptr;
     }
     source_choice_complete(&sources->choice, pool);
     check_size(&sources->choice, fatal_error);

@@ -47,7 +47,7 @@ static const char *object_to_network(const struct conditions *conditions, const 
     if (level->within_ms > 0 && (is_held_up || conditions->delay_ms > level->within_ms)) {
         return STRING_KEPT(_("each message is handled within %d ms"), level->within_ms);
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *object_to_crashes(const struct conditions *conditions, const struct exercise_level *level)
@@ -78,7 +78,7 @@ static const char *object_to_crashes(const struct conditions *conditions, const 
                                     (unsigned long)level->crashes),
                            level->crashes);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* An algorithm must also work with more nodes than the level lists, unless each needs a value of its own. */
@@ -90,24 +90,24 @@ static const char *object_to_size(const struct conditions *conditions, const str
     if (level->has_distinct_givens && conditions->size > level->given_count) {
         return STRING_KEPT(_("there are at most %d nodes"), level->given_count);
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *object_to_faults(const struct conditions *conditions, const struct exercise_level *level)
 {
     const char *objection = object_to_network(conditions, level);
 
-    if (objection == NULL && level->requests != REQUESTS_ANY) { /* real clients ask in bursts */
+    if (objection == nullptr && level->requests != REQUESTS_ANY) { /* real clients ask in bursts */
         return _("each request waits until the earlier messages have arrived");
     }
-    return objection != NULL ? objection : object_to_crashes(conditions, level);
+    return objection != nullptr ? objection : object_to_crashes(conditions, level);
 }
 
 const char *conditions_objection(const struct conditions *conditions, const struct exercise_level *level)
 {
     const char *objection = object_to_faults(conditions, level);
 
-    return objection != NULL ? objection : object_to_size(conditions, level);
+    return objection != nullptr ? objection : object_to_size(conditions, level);
 }
 
 /* Each term outweighs all later ones. */
@@ -118,24 +118,24 @@ static int suitability(const struct conditions *conditions, const struct exercis
     rank = 2 * rank + (conditions->size >= level->sizes[0]);
     rank = 2 * rank + (conditions->has_partition && level->has_partition);
     rank = 2 * rank + (level->client_count > 0);
-    return 2 * rank + (level->finally.type != NULL);
+    return 2 * rank + (level->finally.type != nullptr);
 }
 
 const struct exercise_level *conditions_choose_level(const struct conditions *conditions,
                                                      const struct exercise *exercise)
 {
-    const struct exercise_level *best = NULL;
+    const struct exercise_level *best = nullptr;
     const struct exercise_level *last = exercise->levels;
 
     for (const struct exercise_level *level = exercise->levels;
          level < exercise->levels + exercise->level_count && !level->is_challenge; level++) {
-        bool is_better = best == NULL || suitability(conditions, level) > suitability(conditions, best);
-        if (!level->is_gentle && object_to_faults(conditions, level) == NULL && is_better) {
+        bool is_better = best == nullptr || suitability(conditions, level) > suitability(conditions, best);
+        if (!level->is_gentle && object_to_faults(conditions, level) == nullptr && is_better) {
             best = level;
         }
         last = level;
     }
-    return best != NULL ? best : last;
+    return best != nullptr ? best : last;
 }
 
 const struct exercise_level *conditions_find_level(const struct conditions *conditions,
@@ -143,9 +143,9 @@ const struct exercise_level *conditions_find_level(const struct conditions *cond
 {
     for (int i = 0; i < exercise->level_count; i++) {
         if (!exercise->levels[i].is_gentle &&
-            conditions_objection(conditions, &exercise->levels[i]) == NULL) {
+            conditions_objection(conditions, &exercise->levels[i]) == nullptr) {
             return &exercise->levels[i];
         }
     }
-    return NULL;
+    return nullptr;
 }

@@ -18,15 +18,15 @@ struct conditions {
 /* What the options ask for. The schedule must be sorted. */
 struct conditions conditions_of(const struct real_options *options, int size);
 
-/* NULL if the level allows all of it. Otherwise what the level assumes, in the user's language: "no message
- * is lost". */
+/* nullptr if the level allows all of it. Otherwise what the level assumes, in the user's language: "no
+ * message is lost". */
 const char *conditions_objection(const struct conditions *conditions, const struct exercise_level *level);
 
 /* The first required level that allows the faults, and suits the run. If none allows them, the last one. */
 const struct exercise_level *conditions_choose_level(const struct conditions *conditions,
                                                      const struct exercise *exercise);
 
-/* The first level that allows all of it, also a challenge; or NULL. */
+/* The first level that allows all of it, also a challenge; or nullptr. */
 const struct exercise_level *conditions_find_level(const struct conditions *conditions,
                                                    const struct exercise *exercise);
 

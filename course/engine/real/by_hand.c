@@ -20,7 +20,7 @@ static bool is_loopback(struct text host)
  * own loopback address. */
 static struct text choose_bind_host(const char *list, int node)
 {
-    struct text own = {0};
+    struct text own = {};
     int count = 0;
 
     for (struct text rest = text_of(list); rest.length > 0; count++) {
@@ -43,7 +43,7 @@ static int write_peers(struct buffer *out, const char *list)
 
     for (struct text rest = text_of(list); rest.length > 0; count++) {
         struct text address = text_trim(text_take(&rest, ','));
-        bool has_port = text_find_last(address, ':') != NULL;
+        bool has_port = text_find_last(address, ':') != nullptr;
         struct text host = text_take(&address, ':');
         int64_t port = FIRST_PORT + count;
         if (count == REAL_NODES_MAX || !text_is_name(host, HOST_MAX, ".-_") ||
@@ -60,18 +60,18 @@ static int write_peers(struct buffer *out, const char *list)
 static void print_requests(const struct exercise_level *level, int node, int size)
 {
     struct request_variables variables = {.other = (node + 1) % size, .running = BIT_OF(size) - 1};
-    struct buffer examples = {0};
-    struct buffer lines = {0};
+    struct buffer examples = {};
+    struct buffer lines = {};
 
     for (const struct exercise_client *client = level->clients; client < level->clients + level->client_count;
          client++) {
         for (const struct script_item *item = client->script; item < client->script + client->length;
              item++) {
-            struct buffer example = {0};
-            if (item->awaited == NULL) {
+            struct buffer example = {};
+            if (item->awaited == nullptr) {
                 body_show(&example, symbol_text(request_make(&item->request, variables)));
             }
-            if (example.length > 0 && strstr(buffer_string(&examples), buffer_string(&example)) == NULL) {
+            if (example.length > 0 && strstr(buffer_string(&examples), buffer_string(&example)) == nullptr) {
                 buffer_add_format(&examples, "%s%s", examples.length > 0 ? "; " : "",
                                   buffer_string(&example));
             }
@@ -88,7 +88,7 @@ static void print_requests(const struct exercise_level *level, int node, int siz
 int by_hand_run(const struct real_setup *setup, const char *folder)
 {
     const struct real_options *options = setup->options;
-    struct buffer peers = {0};
+    struct buffer peers = {};
 
     buffer_add_string(&peers, "PEERS=");
     int size = write_peers(&peers, options->peers);
@@ -103,9 +103,9 @@ int by_hand_run(const struct real_setup *setup, const char *folder)
     }
     const struct solution *solution = setup->solutions[node];
     const struct exercise_level *level = conditions_choose_level(&(struct conditions){size}, setup->exercise);
-    const char *given = getenv("GIVEN") != NULL ? getenv("GIVEN") : real_given(level, node, 0)->string;
+    const char *given = getenv("GIVEN") != nullptr ? getenv("GIVEN") : real_given(level, node, 0)->string;
     const char *wanted_host = getenv("BIND_HOST");
-    bool has_host = wanted_host != NULL && wanted_host[0] != '\0';
+    bool has_host = wanted_host != nullptr && wanted_host[0] != '\0';
     struct text host = has_host ? text_of(wanted_host) : choose_bind_host(options->peers, node);
 
     print_requests(level, node, size);

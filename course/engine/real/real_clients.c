@@ -103,7 +103,7 @@ bool real_leader_is_named(const struct exercise *exercise)
 {
     const struct exercise_output *output = exercise_find_output(exercise, symbol_of_string(REAL_LEADER));
 
-    for (int i = 0; output != NULL && i < output->field_count; i++) {
+    for (int i = 0; output != nullptr && i < output->field_count; i++) {
         if (strcmp(output->fields[i], "id") == 0) {
             return true;
         }
@@ -120,7 +120,8 @@ static bool is_for_leader(const struct real_clients *clients, const struct reque
          field++) {
         is_recognised |= field->kind == FIELD_UNIQUE && text_is_one_of(text_of(field->name), "id value");
     }
-    return is_recognised && exercise_find_output(clients->exercise, symbol_of_string(REAL_LEADER)) != NULL &&
+    return is_recognised &&
+           exercise_find_output(clients->exercise, symbol_of_string(REAL_LEADER)) != nullptr &&
            !real_leader_is_named(clients->exercise);
 }
 
@@ -154,7 +155,7 @@ static unsigned leader_set(const struct real_clients *clients)
 static void observe_leader(struct real_clients *clients, const struct real_event *output)
 {
     const struct symbol *named = body_string(body_member(symbol_text(output->body), "id"));
-    int leader = named != NULL ? real_node_find(symbol_text(named)) : output->node;
+    int leader = named != nullptr ? real_node_find(symbol_text(named)) : output->node;
     int64_t term = clients->term;
 
     text_to_int(body_member(symbol_text(output->body), "term"), 0, INT64_MAX, &term);
@@ -201,7 +202,8 @@ static void ask(struct real_clients *clients, int node, struct real_attempt atte
 static int find_continuing(const struct real_clients *clients, int node)
 {
     for (int client = 0; client < clients->level->client_count; client++) {
-        if (clients->seats[node].script_at[client] > 0 && next_item(clients, client, node)->awaited == NULL) {
+        if (clients->seats[node].script_at[client] > 0 &&
+            next_item(clients, client, node)->awaited == nullptr) {
             return client;
         }
     }
@@ -226,7 +228,7 @@ static int find_seat(const struct real_clients *clients, int client, unsigned no
         int node = (first + i) % clients->size;
         bool is_free = clients->seats[node].script_at[client] == 0;
         if (has_bit(nodes, node) && (home == ANY_NODE || home == node) && is_free &&
-            next_item(clients, client, node)->awaited == NULL) {
+            next_item(clients, client, node)->awaited == nullptr) {
             return node;
         }
     }
@@ -303,7 +305,7 @@ void real_clients_ask_finally(struct real_clients *clients, struct real_presence
         (nodes & leader_set(clients)) != 0) {
         nodes = leader_set(clients);
     }
-    for (int node = 0; clients->level->finally.type != NULL && node < clients->size; node++) {
+    for (int node = 0; clients->level->finally.type != nullptr && node < clients->size; node++) {
         if (has_bit(nodes, node)) {
             ask(clients, node, (struct real_attempt){.client = NO_CLIENT}, presence.running);
         }
@@ -350,12 +352,12 @@ static bool share_member(const struct real_event *a, const struct real_event *b,
 {
     struct text own = body_member(symbol_text(a->body), name);
 
-    return own.bytes != NULL && text_equal(own, body_member(symbol_text(b->body), name));
+    return own.bytes != nullptr && text_equal(own, body_member(symbol_text(b->body), name));
 }
 
 static bool has_fields(const struct real_event *request)
 {
-    return strchr(request->body->string, ',') != NULL;
+    return strchr(request->body->string, ',') != nullptr;
 }
 
 /* The answer has the request's `id`; or the script awaits it; or it has the request's `value`. A request
@@ -368,10 +370,10 @@ static bool answers(const struct real_clients *clients, const struct real_event 
     if (attempt->is_lost || output->node != request->node) {
         return false;
     }
-    if (body_member(symbol_text(request->body), "id").bytes != NULL) {
+    if (body_member(symbol_text(request->body), "id").bytes != nullptr) {
         return share_member(request, output, "id");
     }
-    if (attempt->awaited != NULL) {
+    if (attempt->awaited != nullptr) {
         return output->type == attempt->awaited;
     }
     return !exercise_is_optional(clients->exercise, output->type) &&
@@ -401,7 +403,7 @@ static void close_answered(struct real_clients *clients, const struct real_event
 
 static void observe_output(struct real_clients *clients, const struct real_event *output)
 {
-    if (exercise_find_output(clients->exercise, output->type) == NULL) {
+    if (exercise_find_output(clients->exercise, output->type) == nullptr) {
         return;
     }
     if (strcmp(output->type->string, REAL_LEADER) == 0) {
@@ -436,7 +438,7 @@ void real_clients_observe(struct real_clients *clients, size_t index)
 
     if (event->kind == REAL_REQUEST || event->kind == REAL_FINALLY) {
         observe_request(clients, index);
-    } else if (event->kind == REAL_OUTPUT && event->type != NULL) {
+    } else if (event->kind == REAL_OUTPUT && event->type != nullptr) {
         observe_output(clients, event);
     } else if (event->kind == REAL_CRASH) {
         observe_crash(clients, event->node);

@@ -17,7 +17,7 @@ struct real_attempt {
     size_t event, first; /* indexes of the stage's events: of this attempt, and of the request's first one */
     int client, number;  /* the first attempt has the number 0 */
     int elections;       /* before it */
-    const struct symbol *awaited; /* the type of the output that the script waits for next; or NULL */
+    const struct symbol *awaited; /* the type of the output that the script waits for next; or nullptr */
     bool is_lost;                 /* its node has crashed */
     bool is_repeated;
 };
@@ -38,7 +38,7 @@ struct real_clients {
         int client;
         int favourite; /* the node that gets it, if that is free */
         int64_t due_us;
-    } * planned; /* those that have not begun, by time; owned */
+    } *planned; /* those that have not begun, by time; owned */
     size_t planned_count, planned_capacity;
     struct client_seat {
         int script_at[CLIENTS_MAX];

@@ -58,10 +58,10 @@ const char *real_options_subject(int argc, char **argv)
         if (argv[i][0] != '-') {
             return argv[i];
         }
-        bool has_next_as_value = strchr(argv[i], '=') == NULL && !text_is_one_of(text_of(argv[i]), FLAGS);
+        bool has_next_as_value = strchr(argv[i], '=') == nullptr && !text_is_one_of(text_of(argv[i]), FLAGS);
         i += has_next_as_value;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Options that only complete the schedule. */
@@ -91,7 +91,7 @@ static int read_program(struct real_options *options, const char *command, struc
         return error_set(error, ERROR_CONFIG, "--program needs a command, as in \"python3 main.py\"");
     }
     for (int node = 0; node < REAL_NODES_MAX; node++) {
-        if (chosen == node || (chosen == ANY_NODE && options->programs[node] == NULL)) {
+        if (chosen == node || (chosen == ANY_NODE && options->programs[node] == nullptr)) {
             options->programs[node] = command;
         }
     }
@@ -143,7 +143,7 @@ static int read_count(const char *name, int most, int *field, struct error *erro
 static int read_network(struct real_options *options, const char *name, const char *setting,
                         struct error *error)
 {
-    if (fault_settings_set(&options->network, setting, text_of(optarg), NULL) != 0) {
+    if (fault_settings_set(&options->network, setting, text_of(optarg), nullptr) != 0) {
         return error_set_because(error, ERROR_CONFIG, fault_setting_allows(setting), "--%s is \"%.60s\"",
                                  name, optarg);
     }
@@ -151,36 +151,36 @@ static int read_network(struct real_options *options, const char *name, const ch
 }
 
 static const struct option known[] = {
-    {"as", required_argument, NULL, 'a'},
-    {"delay", required_argument, NULL, 'd'},
-    {"duplicate", required_argument, NULL, 'D'},
-    {"expect", required_argument, NULL, 'e'},
-    {"for", required_argument, NULL, 'f'},
-    {"help", no_argument, NULL, 'h'},
-    {"json", no_argument, NULL, 'j'},
-    {"kill", required_argument, NULL, 'k'},
-    {"algorithm", required_argument, NULL, 'A'},
-    {"level", required_argument, NULL, 'l'},
-    {"loss", required_argument, NULL, 'L'},
-    {"nodes", required_argument, NULL, 'n'},
-    {"ops", required_argument, NULL, 'N'},
-    {"out", required_argument, NULL, 'o'},
-    {"partition", required_argument, NULL, 'c'},
-    {"pause", required_argument, NULL, 'z'},
-    {"peers", required_argument, NULL, 'P'},
-    {"program", required_argument, NULL, 'p'},
-    {"reorder", required_argument, NULL, 'R'},
-    {"repeat", required_argument, NULL, 'x'},
-    {"restart-after", required_argument, NULL, 'r'},
-    {"seed", required_argument, NULL, 's'},
-    {"timeout", required_argument, NULL, 't'},
-    {"up-to", required_argument, NULL, 'u'},
-    {"rate", required_argument, NULL, 'v'},
-    {"versus", required_argument, NULL, 'V'},
-    {NULL},
+    {"as", required_argument, nullptr, 'a'},
+    {"delay", required_argument, nullptr, 'd'},
+    {"duplicate", required_argument, nullptr, 'D'},
+    {"expect", required_argument, nullptr, 'e'},
+    {"for", required_argument, nullptr, 'f'},
+    {"help", no_argument, nullptr, 'h'},
+    {"json", no_argument, nullptr, 'j'},
+    {"kill", required_argument, nullptr, 'k'},
+    {"algorithm", required_argument, nullptr, 'A'},
+    {"level", required_argument, nullptr, 'l'},
+    {"loss", required_argument, nullptr, 'L'},
+    {"nodes", required_argument, nullptr, 'n'},
+    {"ops", required_argument, nullptr, 'N'},
+    {"out", required_argument, nullptr, 'o'},
+    {"partition", required_argument, nullptr, 'c'},
+    {"pause", required_argument, nullptr, 'z'},
+    {"peers", required_argument, nullptr, 'P'},
+    {"program", required_argument, nullptr, 'p'},
+    {"reorder", required_argument, nullptr, 'R'},
+    {"repeat", required_argument, nullptr, 'x'},
+    {"restart-after", required_argument, nullptr, 'r'},
+    {"seed", required_argument, nullptr, 's'},
+    {"timeout", required_argument, nullptr, 't'},
+    {"up-to", required_argument, nullptr, 'u'},
+    {"rate", required_argument, nullptr, 'v'},
+    {"versus", required_argument, nullptr, 'V'},
+    {nullptr},
 };
 
-/* Returns the field of an option whose value is kept as it is, or NULL. */
+/* Returns the field of an option whose value is kept as it is, or nullptr. */
 static const char **text_field(struct real_options *options, int letter)
 {
     switch (letter) {
@@ -199,7 +199,7 @@ static const char **text_field(struct real_options *options, int letter)
     case 'u':
         return &options->up_to;
     default:
-        return NULL;
+        return nullptr;
     }
 }
 
@@ -264,15 +264,15 @@ static int read_operands(struct real_options *options, int count, char **operand
             options->node_files[node] = file;
         }
     }
-    options->exercise = count > 0 ? operands[0] : NULL;
+    options->exercise = count > 0 ? operands[0] : nullptr;
     if (count == 0 || (count > 1) == options->has_program) {
         return error_set(
             error, ERROR_CONFIG,
             "give an exercise and either your file or --program, as in: lab run %.60s solution.py",
             count == 0 ? "mutual-exclusion" : operands[0]);
     }
-    bool is_by_hand = options->own_name != NULL || options->peers != NULL;
-    if (is_by_hand && (options->own_name == NULL || options->peers == NULL || options->has_program)) {
+    bool is_by_hand = options->own_name != nullptr || options->peers != nullptr;
+    if (is_by_hand && (options->own_name == nullptr || options->peers == nullptr || options->has_program)) {
         return error_set(error, ERROR_CONFIG, "a node with a prompt needs your file, --as and --peers");
     }
     return 0;
@@ -280,7 +280,7 @@ static int read_operands(struct real_options *options, int count, char **operand
 
 static const char *quote_command(int argc, char **argv)
 {
-    struct buffer command = {0};
+    struct buffer command = {};
 
     buffer_add_string(&command, "lab");
     for (int i = 0; i < argc; i++) {
@@ -292,7 +292,7 @@ static const char *quote_command(int argc, char **argv)
 
 int real_options_read(struct real_options *options, int argc, char **argv, struct error *error)
 {
-    struct endings endings = {0};
+    struct endings endings = {};
 
     *options = (struct real_options){.command = quote_command(argc, argv),
                                      .repeats = 1,
@@ -300,7 +300,7 @@ int real_options_read(struct real_options *options, int argc, char **argv, struc
                                      .rate = DEFAULT_RATE,
                                      .timeout_ms = DEFAULT_TIMEOUT_MS};
     optind = opterr = 0;
-    for (int letter; (letter = getopt_long(argc, argv, "h", known, NULL)) != -1;) {
+    for (int letter; (letter = getopt_long(argc, argv, "h", known, nullptr)) != -1;) {
         if (letter == '?') {
             return error_set(error, ERROR_CONFIG,
                              "\"%.60s\" is no option for an exercise, or lacks its value: see lab run --help",
@@ -335,13 +335,13 @@ struct real_options real_options_for_rival(const struct real_options *options, i
 {
     struct real_options changed = *options;
 
-    changed.files = (struct arguments){0};
+    changed.files = (struct arguments){};
     if (!options->has_program) {
         arguments_add(&changed.files, LIST_OF(options->rivals[rival]));
     }
     for (int node = 0; node < REAL_NODES_MAX; node++) {
-        changed.node_files[node] = NULL;
-        changed.programs[node] = options->has_program ? options->rivals[rival] : NULL;
+        changed.node_files[node] = nullptr;
+        changed.programs[node] = options->has_program ? options->rivals[rival] : nullptr;
     }
     return changed;
 }
@@ -355,17 +355,17 @@ static void add_name(struct buffer *out, const char *prefix, const char *name)
 const char *real_options_name_program(const struct real_options *options)
 {
     const char *common = options->programs[REAL_NODES_MAX - 1];
-    struct buffer names = {0};
+    struct buffer names = {};
 
     for (size_t i = 0; i < options->files.count; i++) {
         add_name(&names, "", options->files.items[i]);
     }
-    if (common != NULL) {
+    if (common != nullptr) {
         add_name(&names, "", common);
     }
     for (int node = 0; node < REAL_NODES_MAX; node++) {
         const char *own = options->has_program ? options->programs[node] : options->node_files[node];
-        if (own != NULL && own != common) {
+        if (own != nullptr && own != common) {
             add_name(&names, STRING_OF("%s=", node_name(node)), own);
         }
     }

@@ -30,7 +30,7 @@ struct real_options {
     int rate;    /* scripts that begin in a second */
     uint32_t timeout_ms;
 
-    const char *algorithm, *level, *up_to, *expected, *folder; /* NULL if not given */
+    const char *algorithm, *level, *up_to, *expected, *folder; /* nullptr if not given */
     const char *own_name, *peers;                              /* of a node that is started by hand */
     bool is_json, wants_help;
 };
@@ -46,7 +46,7 @@ struct real_options real_options_for_rival(const struct real_options *options, i
 /* The solutions or programs, as the user has named them. The result is printable, and belongs to a symbol. */
 const char *real_options_name_program(const struct real_options *options);
 
-/* The first argument that is no option and no option's value; NULL if there is none. */
+/* The first argument that is no option and no option's value; nullptr if there is none. */
 const char *real_options_subject(int argc, char **argv);
 
 void real_options_print_help(void);

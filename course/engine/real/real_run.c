@@ -23,7 +23,7 @@ struct conductor {
     const struct real_options *options;
     struct real_clients clients;
     unsigned ready, starting, paused;
-    const char *notice;      /* what the lab is waiting for, until it has said so; or NULL */
+    const char *notice;      /* what the lab is waiting for, until it has said so; or nullptr */
     int64_t last_seen_us;    /* the last request, output or fault */
     int64_t last_script_us;  /* the last request of a script, or the last fault */
     int64_t last_planned_us; /* when the last script is due */
@@ -138,7 +138,7 @@ static void observe(struct conductor *conductor, size_t index)
     default:
         break;
     }
-    conductor->must_stop |= real_view_error(conductor->run, event) != NULL;
+    conductor->must_stop |= real_view_error(conductor->run, event) != nullptr;
 }
 
 static bool has_waited(const struct conductor *conductor, int64_t since_us, int64_t ms)
@@ -148,11 +148,11 @@ static bool has_waited(const struct conductor *conductor, int64_t since_us, int6
 
 static void give_notice(struct conductor *conductor)
 {
-    if (conductor->notice != NULL && !conductor->options->is_json &&
+    if (conductor->notice != nullptr && !conductor->options->is_json &&
         has_waited(conductor, conductor->last_seen_us, NOTICE_MS)) {
         fprintf(stderr, "lab: %s\n", conductor->notice);
         fflush(stderr);
-        conductor->notice = NULL;
+        conductor->notice = nullptr;
     }
 }
 
@@ -240,7 +240,7 @@ static void strike(struct conductor *conductor, enum schedule_action action, uns
     } else if (action == SCHEDULE_RESTART && !is_up) {
         start_nodes(conductor, nodes);
     } else if (action != SCHEDULE_RESTART && is_up) {
-        stage_command(conductor->stage, schedule_action_name(action), node, NULL);
+        stage_command(conductor->stage, schedule_action_name(action), node, nullptr);
         conductor->paused = action == SCHEDULE_PAUSE ? conductor->paused | nodes : conductor->paused & ~nodes;
         conductor->ready &= action == SCHEDULE_KILL ? ~nodes : ~0U;
     }
@@ -252,7 +252,7 @@ static void strike(struct conductor *conductor, enum schedule_action action, uns
 static bool may_strike(const struct conductor *conductor, const struct schedule_event *event, unsigned nodes)
 {
     const struct real_clients *clients = &conductor->clients;
-    bool is_early = strstr(event->target, REAL_LEADER) != NULL && real_clients_seek_leader(clients) &&
+    bool is_early = strstr(event->target, REAL_LEADER) != nullptr && real_clients_seek_leader(clients) &&
                     clients->answered == 0;
 
     return clients->asked == 0 && (is_ending(event->action) || (nodes != 0 && !is_early));
@@ -264,7 +264,7 @@ static void play_fault(struct conductor *conductor, size_t index)
     int64_t patience_ms = (int64_t)event->at_ms + conductor->options->timeout_ms;
     unsigned *nodes = &conductor->struck[index];
 
-    conductor->notice = NULL;
+    conductor->notice = nullptr;
     while (!has_waited(conductor, conductor->run->began_us, event->at_ms) && advance(conductor)) {
     }
     conductor->notice = _("the next fault waits for the nodes; --timeout sets how long");
@@ -273,7 +273,7 @@ static void play_fault(struct conductor *conductor, size_t index)
         is_ready = may_strike(conductor, event, *nodes) ||
                    has_waited(conductor, conductor->run->began_us, patience_ms) || !advance(conductor);
     }
-    conductor->notice = NULL;
+    conductor->notice = nullptr;
     if (*nodes != 0 && !conductor->must_stop) {
         strike(conductor, event->action, *nodes);
     }
@@ -320,7 +320,7 @@ static bool await_answers(struct conductor *conductor)
 static enum real_ending play_rounds(struct conductor *conductor, bool are_last)
 {
     struct real_run *run = conductor->run;
-    bool has_finally = run->level->finally.type != NULL;
+    bool has_finally = run->level->finally.type != nullptr;
 
     for (int round = 0;; round++) {
         bool was_at_rest = conductor->stage->is_at_rest;
@@ -328,7 +328,7 @@ static enum real_ending play_rounds(struct conductor *conductor, bool are_last)
         if (has_finally || round > 0) {
             settle(conductor, round, 0);
         }
-        struct real_standing standing = {0};
+        struct real_standing standing = {};
         if (!conductor->must_stop) {
             standing = real_view_standing(run);
         }
@@ -407,7 +407,7 @@ static enum real_ending play(struct conductor *conductor)
 void real_run_play(struct real_run *run)
 {
     struct conductor conductor = {run, &run->stage, run->setup->options};
-    struct buffer settings = {0};
+    struct buffer settings = {};
 
     real_clients_open(&conductor.clients, run->setup->exercise, run->level, run->setup->options,
                       run->conditions.size, &run->stage);

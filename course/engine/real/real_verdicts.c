@@ -18,13 +18,13 @@ struct summary {
     struct conditions conditions; /* with the faults that the options did not foretell */
     bool has_fault, has_timer;
     bool has_reaction;             /* a required output follows a request, if the level has requests */
-    const struct real_event *exit; /* the first one, or NULL */
+    const struct real_event *exit; /* the first one, or nullptr */
 };
 
 static struct summary summarise(const struct real_run *run)
 {
     struct summary summary = {run->conditions};
-    bool is_asked = run->level->client_count == 0 && run->level->finally.type == NULL;
+    bool is_asked = run->level->client_count == 0 && run->level->finally.type == nullptr;
     bool is_deaf = false; /* a node that does not listen may miss any message */
     bool has_message = false;
 
@@ -44,7 +44,7 @@ static struct summary summarise(const struct real_run *run)
         summary.has_timer |= kind == REAL_TIMER;
         summary.has_reaction |= is_asked && kind == REAL_OUTPUT && real_view_has_output(run, event) &&
                                 !exercise_is_optional(run->setup->exercise, event->type);
-        if (kind == REAL_EXIT && summary.exit == NULL) {
+        if (kind == REAL_EXIT && summary.exit == nullptr) {
             summary.exit = event;
         }
     }
@@ -52,14 +52,14 @@ static struct summary summarise(const struct real_run *run)
     return summary;
 }
 
-/* ---- reasons to doubt a violation; each function returns NULL if it has none ---- */
+/* ---- reasons to doubt a violation; each function returns nullptr if it has none ---- */
 
 static const char *doubt_faults(const struct real_run *run, const struct summary *summary)
 {
     const char *objection = conditions_objection(&summary->conditions, run->level);
 
-    return objection != NULL ? STRING_KEPT(_("the level %s assumes that %s"), run->level->key, objection)
-                             : NULL;
+    return objection != nullptr ? STRING_KEPT(_("the level %s assumes that %s"), run->level->key, objection)
+                                : nullptr;
 }
 
 static const char *doubt_speed(const struct real_run *run)
@@ -68,7 +68,7 @@ static const char *doubt_speed(const struct real_run *run)
     int within_ms = run->level->within_ms;
 
     if (within_ms == 0) {
-        return NULL;
+        return nullptr;
     }
     if (run->setup->options->has_program) {
         return STRING_KEPT(_("the lab cannot see whether your program handled each message within %d ms"),
@@ -76,7 +76,7 @@ static const char *doubt_speed(const struct real_run *run)
     }
     int64_t worst_ms = stage->longest_delay_ms + LATE_TIMERS * stage->latest_timer_ms;
     if (worst_ms < within_ms) {
-        return NULL;
+        return nullptr;
     }
     return STRING_KEPT(
         _("the machine may have been too slow: the level allows %d ms, and the delays add up to "
@@ -90,7 +90,7 @@ static const char *doubt_names(const struct real_run *run)
     if (run->conditions.size > ONE_DIGIT_NODES && real_leader_is_named(run->setup->exercise)) {
         return _("your program may compare names as text, where node10 comes before node2");
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *doubt_order(const struct real_run *run, const struct real_view *view)
@@ -98,13 +98,13 @@ static const char *doubt_order(const struct real_run *run, const struct real_vie
     if (run->setup->options->has_program && other_orders_may_excuse(run, &view->observations)) {
         return _("the lab may have seen these events in another order than your program");
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *doubt_end(const struct real_run *run)
 {
     if (run->stage.is_at_rest && run->ending != REAL_ENDS_LATE) {
-        return NULL;
+        return nullptr;
     }
     if (run->setup->options->has_program) {
         return _("the lab stopped waiting, and cannot see whether your program would still act");
@@ -118,10 +118,10 @@ static struct real_verdict accuse(const char *why, const char *doubt, size_t sho
 {
     const char *shown = body_shown_text(text_of(why), FINDING_COLUMNS);
 
-    if (doubt == NULL) {
+    if (doubt == nullptr) {
         return (struct real_verdict){REAL_VIOLATED, shown, shown_count};
     }
-    struct buffer finding = {0};
+    struct buffer finding = {};
     buffer_add_format(&finding, _("%s; but %s"), shown, doubt);
     return (struct real_verdict){REAL_UNKNOWN, symbol_take(&finding)->string, shown_count};
 }
@@ -139,12 +139,12 @@ static int count_witnesses(const struct real_run *run, const struct symbol *type
     return __builtin_popcount(nodes);
 }
 
-/* Why the run has not tested a guarantee; NULL if it has. */
+/* Why the run has not tested a guarantee; nullptr if it has. */
 static const char *miss_evidence(const struct real_run *run, const struct summary *summary,
                                  const struct exercise_guarantee *guarantee)
 {
-    if (guarantee->evidence == NULL) {
-        return summary->has_reaction ? NULL : _("not tested, because no node answered with an output");
+    if (guarantee->evidence == nullptr) {
+        return summary->has_reaction ? nullptr : _("not tested, because no node answered with an output");
     }
     int witnesses = count_witnesses(run, guarantee->evidence);
     if (witnesses == 0) {
@@ -154,13 +154,13 @@ static const char *miss_evidence(const struct real_run *run, const struct summar
         return STRING_KEPT(_("not tested, because fewer than %d nodes output \"%s\""), guarantee->witnesses,
                            guarantee->evidence->string);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The verdict on a guarantee to which the checker has no objection. */
 static struct real_verdict acquit(const struct real_run *run, const struct summary *summary, int guarantee)
 {
-    if (guarantee == NO_ERROR && summary->exit != NULL) {
+    if (guarantee == NO_ERROR && summary->exit != nullptr) {
         return (struct real_verdict){REAL_UNKNOWN, STRING_KEPT(_("%s has ended by itself"),
                                                                node_name(summary->exit->node))};
     }
@@ -169,8 +169,8 @@ static struct real_verdict acquit(const struct real_run *run, const struct summa
     }
     const char *missing = guarantee != NO_ERROR
                               ? miss_evidence(run, summary, &run->setup->exercise->guarantees[guarantee])
-                              : NULL;
-    if (missing != NULL) {
+                              : nullptr;
+    if (missing != nullptr) {
         return (struct real_verdict){REAL_NOT_TRIED, missing};
     }
     return (struct real_verdict){REAL_HOLDS, ""};
@@ -183,10 +183,10 @@ static struct real_verdict judge_excuse(const struct real_run *run, const struct
     if (summary->has_fault) {
         return (struct real_verdict){REAL_NOT_TRIED, _("the faults of this run excuse the nodes")};
     }
-    if (doubt == NULL && (summary->has_timer || run->setup->options->has_program)) {
+    if (doubt == nullptr && (summary->has_timer || run->setup->options->has_program)) {
         doubt = _("a time-out on a slow machine may be the reason");
     }
-    return accuse(why, doubt != NULL ? doubt : doubt_end(run), run->count);
+    return accuse(why, doubt != nullptr ? doubt : doubt_end(run), run->count);
 }
 
 void real_verdicts_decide(const struct real_run *run, struct real_verdict verdicts[GUARANTEES_MAX])
@@ -194,8 +194,8 @@ void real_verdicts_decide(const struct real_run *run, struct real_verdict verdic
     struct summary summary = summarise(run);
     struct real_view view;
     struct ruling so_far;
-    struct ruling troubled = {0};
-    struct ruling untroubled = {0};
+    struct ruling troubled = {};
+    struct ruling untroubled = {};
 
     real_view_make(&view, run);
     real_view_judge_prefix(run, &view.observations, view.observations.count, &so_far);
@@ -204,9 +204,9 @@ void real_verdicts_decide(const struct real_run *run, struct real_verdict verdic
         real_view_judge_end(&view, run, false, &untroubled);
     }
     const char *doubt = doubt_faults(run, &summary);
-    doubt = doubt != NULL ? doubt : doubt_speed(run);
-    doubt = doubt != NULL ? doubt : doubt_names(run);
-    const char *safety_doubt = doubt == NULL && so_far.broken != 0 ? doubt_order(run, &view) : doubt;
+    doubt = doubt != nullptr ? doubt : doubt_speed(run);
+    doubt = doubt != nullptr ? doubt : doubt_names(run);
+    const char *safety_doubt = doubt == nullptr && so_far.broken != 0 ? doubt_order(run, &view) : doubt;
 
     for (int i = 0; i < run->setup->exercise->guarantee_count; i++) {
         if (!has_bit(run->level->demanded, i)) {
@@ -221,11 +221,11 @@ void real_verdicts_decide(const struct real_run *run, struct real_verdict verdic
         } else if (has_bit(so_far.broken, i)) {
             size_t failing = other_orders_first_failure(run, &view.observations, BIT_OF(i));
             verdicts[i] = accuse(wording_choose(so_far.why[i]), safety_doubt, view.origins[failing - 1] + 1);
-        } else if (i == NO_ERROR && view.error != NULL) {
+        } else if (i == NO_ERROR && view.error != nullptr) {
             verdicts[i] = accuse(view.error, doubt, view.error_origin + 1);
         } else if (has_bit(troubled.broken, i)) {
-            verdicts[i] =
-                accuse(wording_choose(troubled.why[i]), doubt != NULL ? doubt : doubt_end(run), run->count);
+            verdicts[i] = accuse(wording_choose(troubled.why[i]), doubt != nullptr ? doubt : doubt_end(run),
+                                 run->count);
         } else if (has_bit(untroubled.broken, i)) {
             verdicts[i] = judge_excuse(run, &summary, wording_choose(untroubled.why[i]), doubt);
         } else if (has_bit(so_far.undecided, i)) {

@@ -39,8 +39,8 @@ bool real_view_has_output(const struct real_run *run, const struct real_event *o
     const struct exercise *exercise = run->setup->exercise;
     const struct exercise_output *declared = exercise_find_output(exercise, output->type);
 
-    if (declared == NULL || !declared->is_optional) {
-        return declared != NULL;
+    if (declared == nullptr || !declared->is_optional) {
+        return declared != nullptr;
     }
     return !run->setup->options->has_program &&
            (!has_several_solutions(run) || is_evidence(exercise, output->type));
@@ -48,14 +48,14 @@ bool real_view_has_output(const struct real_run *run, const struct real_event *o
 
 static void word_error(struct buffer *out, const struct real_event *event)
 {
-    struct text parts[ERROR_PARTS] = {0};
+    struct text parts[ERROR_PARTS] = {};
 
     body_items(symbol_text(event->body), parts, ERROR_PARTS);
     const struct symbol *english = body_string(parts[1]);
     const struct symbol *place = body_string(parts[2]);
-    const struct symbol *portuguese = parts[3].bytes != NULL ? body_string(parts[3]) : english;
+    const struct symbol *portuguese = parts[3].bytes != nullptr ? body_string(parts[3]) : english;
     buffer_add_format(out,
-                      "%s: ", place != NULL && place->length > 0 ? place->string : node_name(event->node));
+                      "%s: ", place != nullptr && place->length > 0 ? place->string : node_name(event->node));
     if (strcmp(english->string, NODE_TOO_LARGE) == 0) {
         buffer_add_string(out, _("one step sends, saves and prints more than the limit of 1 MiB"));
     } else if (text_is(parts[0], "\"forbidden\"")) {
@@ -71,18 +71,18 @@ static void word_bad_output(struct buffer *out, const struct real_run *run, cons
     const struct exercise_output *declared = exercise_find_output(exercise, event->type);
     const char *node = node_name(event->node);
 
-    if (declared == NULL && !run->setup->options->has_program) {
+    if (declared == nullptr && !run->setup->options->has_program) {
         buffer_add_format(out, _("%s outputs \"%s\", but the exercise knows only these outputs: "), node,
                           event->type->string);
         for (int i = 0; i < exercise->output_count; i++) {
             buffer_add_format(out, "%s%s", i > 0 ? ", " : "", exercise->outputs[i].type->string);
         }
     }
-    if (declared == NULL || !real_view_has_output(run, event)) {
+    if (declared == nullptr || !real_view_has_output(run, event)) {
         return;
     }
     for (int i = 0; i < declared->field_count; i++) {
-        if (body_member(symbol_text(event->body), declared->fields[i]).bytes == NULL) {
+        if (body_member(symbol_text(event->body), declared->fields[i]).bytes == nullptr) {
             buffer_add_format(out, _("%s outputs \"%s\" without the field \"%s\""), node, event->type->string,
                               declared->fields[i]);
             return;
@@ -92,14 +92,14 @@ static void word_bad_output(struct buffer *out, const struct real_run *run, cons
 
 const char *real_view_error(const struct real_run *run, const struct real_event *event)
 {
-    struct buffer why = {0};
+    struct buffer why = {};
 
     if (event->kind == REAL_ERROR) {
         word_error(&why, event);
     } else if (event->kind == REAL_OUTPUT) {
         word_bad_output(&why, run, event);
     }
-    return why.length > 0 ? symbol_take(&why)->string : NULL;
+    return why.length > 0 ? symbol_take(&why)->string : nullptr;
 }
 
 bool real_view_has_lasting_partition(const struct real_run *run)
@@ -159,7 +159,7 @@ static void observe_exchange(struct real_view *view, const struct real_run *run,
     observations_add_exchange(&view->observations,
                               (struct exchange){is_arrival, (int8_t)event->node, (int8_t)event->peer,
                                                 (uint32_t)event->message,
-                                                .body = is_arrival ? NULL : event->body,
+                                                .body = is_arrival ? nullptr : event->body,
                                                 .true_ms = run->level->has_true_time ? event->true_ms : 0});
 }
 
@@ -199,7 +199,7 @@ static size_t find_first_start(const struct real_run *run, int node)
 
 static void observe_beginning(struct real_view *view, const struct real_run *run)
 {
-    struct buffer level = {0};
+    struct buffer level = {};
 
     json_add_string(&level, "{\"name\":", text_of(run->level->key));
     buffer_add_char(&level, '}');
@@ -217,17 +217,17 @@ void real_view_make(struct real_view *view, const struct real_run *run)
     bool is_cut = false;
     unsigned down = 0;
 
-    *view = (struct real_view){0};
+    *view = (struct real_view){};
     if (!run->setup->options->has_program) {
         traffic_begin(&view->observations.traffic, run->level, run->clock_leads_ms, run->conditions.size);
     }
     if (run->count > 0) {
         observe_beginning(view, run);
     }
-    for (size_t at = 0; at < run->count && view->error == NULL; at++) {
+    for (size_t at = 0; at < run->count && view->error == nullptr; at++) {
         const struct real_event *event = &run->stage.events[at];
         view->error = real_view_error(run, event);
-        if (view->error != NULL) {
+        if (view->error != nullptr) {
             view->error_origin = at;
         } else if (event->kind == REAL_PARTITION && unseen_partitions-- == 0) {
             observe_side(view, run, at, OBSERVED_CUT_OFF);
@@ -254,7 +254,7 @@ static bool can_be_judged(const struct real_run *run, const struct observations 
 {
     size_t size = (size_t)run->conditions.size;
 
-    return observations->items != NULL && observations->count > size &&
+    return observations->items != nullptr && observations->count > size &&
            observations->items[size].kind == OBSERVED_START;
 }
 
@@ -265,7 +265,7 @@ void real_view_judge_prefix(const struct real_run *run, const struct observation
                                   .count = count,
                                   .traffic = observations->traffic};
 
-    *ruling = (struct ruling){0};
+    *ruling = (struct ruling){};
     if (can_be_judged(run, &prefix)) {
         checker_explain(run->setup->checker, &prefix, ruling);
     }
@@ -275,7 +275,7 @@ void real_view_judge_prefix(const struct real_run *run, const struct observation
 void real_view_judge_end(struct real_view *view, const struct real_run *run, bool is_troubled,
                          struct ruling *ruling)
 {
-    struct buffer body = {0};
+    struct buffer body = {};
 
     buffer_add_format(&body, "{\"troubled\":%s", is_troubled ? "true" : "false");
     if (run->level->within_ms > 0 && view->settled > 0) {

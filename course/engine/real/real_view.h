@@ -11,7 +11,7 @@ struct real_view {
     size_t settled; /* from this observation on, no message of a crashed node arrives */
     int64_t last_true_ms;
 
-    const char *error; /* the first error of a node, at which the view ends; or NULL */
+    const char *error; /* the first error of a node, at which the view ends; or nullptr */
     size_t error_origin;
 };
 
@@ -34,7 +34,8 @@ struct real_standing {
 
 struct real_standing real_view_standing(const struct real_run *run);
 
-/* If the event is an exception or a malformed output, returns the reason in the user's language; else NULL.
+/* If the event is an exception or a malformed output, returns the reason in the user's language; else
+ * nullptr.
  */
 const char *real_view_error(const struct real_run *run, const struct real_event *event);
 

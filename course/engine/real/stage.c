@@ -40,7 +40,7 @@ static const char *const names[] = {
     "sends-too-much",
 };
 
-_Static_assert(COUNT_OF(names) == REAL_EVENT_KINDS, "each kind has a name");
+static_assert(COUNT_OF(names) == REAL_EVENT_KINDS, "each kind has a name");
 
 const char *real_event_name(enum real_event_kind kind)
 {
@@ -60,7 +60,7 @@ static int node_in(struct text object, const char *name)
 {
     const struct symbol *node = body_string(body_member(object, name));
 
-    return node != NULL ? real_node_find(symbol_text(node)) : -1;
+    return node != nullptr ? real_node_find(symbol_text(node)) : -1;
 }
 
 static void add_event(struct stage *stage, struct text json)
@@ -81,7 +81,7 @@ static void add_event(struct stage *stage, struct text json)
     while (event.kind + 1 < REAL_EVENT_KINDS && strcmp(names[event.kind], name->string) != 0) {
         event.kind++;
     }
-    if (body.bytes != NULL) {
+    if (body.bytes != nullptr) {
         event.body = symbol_of(body);
         event.type = body_string(body_member(body, "type"));
     }
@@ -92,21 +92,21 @@ static void add_event(struct stage *stage, struct text json)
 
 static bool read_answer(struct stage *stage)
 {
-    struct text line = {0};
+    struct text line = {};
     bool is_answered = dialogue_read_within(&stage->program, PATIENCE_MS, &line) == DIALOGUE_ANSWERED;
-    struct text events = is_answered ? body_member(line, "events") : (struct text){0};
+    struct text events = is_answered ? body_member(line, "events") : (struct text){};
 
-    if (events.bytes == NULL) {
-        const struct symbol *failure = is_answered ? body_string(body_member(line, "failure")) : NULL;
+    if (events.bytes == nullptr) {
+        const struct symbol *failure = is_answered ? body_string(body_member(line, "failure")) : nullptr;
         error_set(fatal_error_blame(stage->fatal_error, BLAME_MACHINE), ERROR_PROCESS,
                   "the processes and sockets of the run have failed");
         fatal_error_quote(stage->fatal_error,
-                          failure != NULL ? symbol_text(failure) : buffer_text(&stage->program.errors));
+                          failure != nullptr ? symbol_text(failure) : buffer_text(&stage->program.errors));
         dialogue_stop(&stage->program);
         return false;
     }
     const struct symbol *machine = body_string(body_member(line, "machine"));
-    stage->machine = machine != NULL ? machine->string : stage->machine;
+    stage->machine = machine != nullptr ? machine->string : stage->machine;
     stage->now_us = number_in(line, "now_us");
     stage->is_at_rest = text_is(body_member(line, "is_at_rest"), "true");
     stage->longest_delay_ms = number_in(line, "longest_delay_ms");
@@ -146,7 +146,7 @@ void stage_command(struct stage *stage, const char *name, int node, const struct
 {
     begin_command(stage, name);
     json_add_string(&stage->commands, ",", text_of(node_name(node)));
-    json_add_value(&stage->commands, ",", body != NULL ? symbol_text(body) : text_of("null"));
+    json_add_value(&stage->commands, ",", body != nullptr ? symbol_text(body) : text_of("null"));
     buffer_add_string(&stage->commands, "],");
 }
 

@@ -47,7 +47,7 @@ struct real_event {
     int64_t message; /* messages have the numbers from 0 */
     int64_t bytes, status;
     bool is_datagram;
-    const struct symbol *body, *type; /* each may be NULL */
+    const struct symbol *body, *type; /* each may be nullptr */
 
     /* The clients fill in these, for a request. */
     bool is_counted; /* it begins a script, or is the request `finally`; and it is no further attempt */
@@ -74,7 +74,7 @@ struct stage {
 /* `settings` is a JSON object: see stage.py. Close the stage also after a fatal error. */
 void stage_open(struct stage *stage, const char *home, struct text settings, struct fatal_error *fatal_error);
 
-/* These queue a command for the next exchange. `body` may be NULL. */
+/* These queue a command for the next exchange. `body` may be nullptr. */
 void stage_command(struct stage *stage, const char *name, int node, const struct symbol *body);
 void stage_command_all(struct stage *stage, const char *name, unsigned nodes);
 

@@ -126,7 +126,7 @@ static void add_line(struct buffer *out, const struct chart *chart, size_t index
 {
     const struct chart_line *line = &chart->lines[index];
     double dodge = DODGE * ((double)index - (double)(chart->count - 1) / 2);
-    struct buffer path = {0};
+    struct buffer path = {};
 
     for (const struct chart_point *point = line->points; point < line->points + line->count; point++) {
         double x = x_of(axes, point->x) + dodge;

@@ -32,7 +32,7 @@ struct contender {
 struct real_job {
     struct real_options options;
     struct exercise exercise;
-    const struct exercise_level *level; /* of --level, or NULL */
+    const struct exercise_level *level; /* of --level, or nullptr */
     unsigned expected;                  /* the guarantees of --expect, or 0 */
     struct contender contenders[REAL_PROGRAMS_MAX];
     struct checker checker;
@@ -53,7 +53,7 @@ bool real_command_applies(int argc, char **argv)
 {
     const char *subject = real_options_subject(argc, argv);
 
-    return subject != NULL && exercise_exists(subject);
+    return subject != nullptr && exercise_exists(subject);
 }
 
 void real_command_print_help(void)
@@ -65,7 +65,7 @@ void real_command_print_help(void)
 
 static int find_level(struct real_job *job, struct error *error)
 {
-    if (job->options.level == NULL) {
+    if (job->options.level == nullptr) {
         return 0;
     }
     int level = exercise_read_level(&job->exercise, "--level", text_of(job->options.level), error);
@@ -93,7 +93,7 @@ static int find_expected(struct real_job *job, struct error *error)
 static void choose_size(struct real_job *job)
 {
     const struct exercise_level *first = &job->exercise.levels[exercise_first_full(&job->exercise)];
-    const struct exercise_level *level = job->level != NULL ? job->level : first;
+    const struct exercise_level *level = job->level != nullptr ? job->level : first;
     int most = level->sizes[level->size_count - 1];
     int size = level->sizes[0] > DEFAULT_SIZE ? level->sizes[0] : DEFAULT_SIZE;
 
@@ -104,14 +104,14 @@ static void choose_size(struct real_job *job)
 static int check_nodes(struct real_job *job, struct error *error)
 {
     struct real_options *options = &job->options;
-    struct buffer members = {0};
+    struct buffer members = {};
 
     if (options->size_count == 0) {
         choose_size(job);
     }
     for (int node = 0; node < options->sizes[options->size_count - 1]; node++) {
-        bool has_file = options->files.count > 0 || options->node_files[node] != NULL;
-        if (!has_file && options->programs[node] == NULL) {
+        bool has_file = options->files.count > 0 || options->node_files[node] != nullptr;
+        if (!has_file && options->programs[node] == nullptr) {
             return error_set(error, ERROR_CONFIG, "%s has no solution: give one without a node's name",
                              node_name(node));
         }
@@ -119,7 +119,7 @@ static int check_nodes(struct real_job *job, struct error *error)
     for (int node = 0; node < options->sizes[0]; node++) {
         buffer_add_format(&members, "%s%s", node > 0 ? ", " : "", node_name(node));
     }
-    if (exercise_find_output(&job->exercise, symbol_of_string(REAL_LEADER)) != NULL) {
+    if (exercise_find_output(&job->exercise, symbol_of_string(REAL_LEADER)) != nullptr) {
         buffer_add_string(&members, ", " REAL_LEADER);
     }
     return schedule_complete(&options->schedule, symbol_take(&members)->string, error);
@@ -157,8 +157,8 @@ static bool build_solutions(struct real_job *job, struct contender *contender)
     for (int node = 0; node < REAL_NODES_MAX; node++) {
         const char *file = options->node_files[node];
         contender->setup.solutions[node] =
-            file != NULL || options->files.count == 0 ? &contender->own[node] : &contender->common;
-        if (file != NULL && !build(job, &contender->own[node], LIST_OF(file))) {
+            file != nullptr || options->files.count == 0 ? &contender->own[node] : &contender->common;
+        if (file != nullptr && !build(job, &contender->own[node], LIST_OF(file))) {
             return false;
         }
     }
@@ -194,7 +194,7 @@ static void contender_free(struct contender *contender)
 
 /* ---- files ---- */
 
-/* Returns the absolute path, or NULL after a fatal error. */
+/* Returns the absolute path, or nullptr after a fatal error. */
 static const char *make_folder(struct real_job *job, const char *folder)
 {
     char path[PATH_MAX];
@@ -202,12 +202,12 @@ static const char *make_folder(struct real_job *job, const char *folder)
 
     if (directory_make(folder, "--out", &error) != 0) {
         *fatal_error_blame(&job->fatal_error, BLAME_MACHINE) = error;
-        return NULL;
+        return nullptr;
     }
     return symbol_of_string(system_resolve(folder, path) ? path : folder)->string;
 }
 
-/* Returns the path, or NULL after a warning. */
+/* Returns the path, or nullptr after a warning. */
 static const char *save(const char *folder, const char *name, struct text content)
 {
     const char *path = symbol_of_string(PATH_OF("%s/%s", folder, name))->string;
@@ -218,7 +218,7 @@ static const char *save(const char *folder, const char *name, struct text conten
         error_set_errno(&error, ERROR_FILE, number, "%s cannot be written", path);
         fprintf(stderr, "lab: %s\n", error.words);
     }
-    return number == 0 ? path : NULL;
+    return number == 0 ? path : nullptr;
 }
 
 /* ---- runs ---- */
@@ -226,10 +226,10 @@ static const char *save(const char *folder, const char *name, struct text conten
 /* Several runs may have the same reason for a warning. */
 static void warn(struct real_job *job, const char *sentence)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     wrap_paragraph(&lines, "lab: ", sentence);
-    if (strstr(buffer_string(&job->warnings), buffer_string(&lines)) == NULL) {
+    if (strstr(buffer_string(&job->warnings), buffer_string(&lines)) == nullptr) {
         buffer_add_text(&job->warnings, buffer_text(&lines));
         terminal_print(stderr, buffer_string(&lines));
         fflush(stderr);
@@ -242,9 +242,9 @@ static void announce(struct real_job *job, const struct real_run *run)
 {
     const char *objection = conditions_objection(&run->conditions, run->level);
     const struct exercise_level *other = conditions_find_level(&run->conditions, &job->exercise);
-    const char *remedy = other != NULL ? STRING_KEPT(_(" --level %s allows it."), other->key) : "";
+    const char *remedy = other != nullptr ? STRING_KEPT(_(" --level %s allows it."), other->key) : "";
 
-    if (objection != NULL) {
+    if (objection != nullptr) {
         warn(job,
              STRING_OF(_("the level %s assumes that %s. This run goes beyond that, so a broken guarantee "
                          "will count as ?, not as ✗.%s"),
@@ -263,7 +263,7 @@ static void announce(struct real_job *job, const struct real_run *run)
 static const char *folder_of_run(const struct real_job *job, int program, const struct real_run *run)
 {
     const struct real_options *options = &job->options;
-    struct buffer path = {0};
+    struct buffer path = {};
 
     buffer_add_string(&path, job->result.folder);
     if (options->rival_count > 0) {
@@ -290,7 +290,7 @@ static void play_run(struct real_job *job)
 
     *run = (struct real_run){&job->contenders[program].setup, job->level, conditions_of(options, size),
                              options->network.seed + (uint64_t)repetition};
-    if (run->level == NULL) {
+    if (run->level == nullptr) {
         run->level = conditions_choose_level(&run->conditions, &job->exercise);
     }
     if (run->level->has_true_time && job->options.has_program) {
@@ -302,7 +302,7 @@ static void play_run(struct real_job *job)
         return;
     }
     run->folder = make_folder(job, folder_of_run(job, program, run));
-    if (run->folder == NULL) {
+    if (run->folder == nullptr) {
         return;
     }
     announce(job, run);
@@ -336,7 +336,7 @@ static int status_of(const struct real_job *job)
 
 static void report(struct real_job *job)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     real_report_page(&job->result, &out);
     job->result.page = save(job->result.folder, "report.html", buffer_text(&out));
@@ -385,12 +385,12 @@ static int run_job(struct real_job *job)
     const char *usual =
         symbol_of_string(PATH_OF("%s/run-%s", exercise_runs_folder(), job->exercise.name))->string;
     real_result_open(&job->result, &job->contenders->setup,
-                     options->folder != NULL ? options->folder : usual);
-    if (options->own_name == NULL) {
+                     options->folder != nullptr ? options->folder : usual);
+    if (options->own_name == nullptr) {
         return play_runs(job);
     }
     const char *folder = make_folder(job, job->result.folder);
-    return folder != NULL ? by_hand_run(job->result.setup, folder) : STATUS_CANNOT_TELL;
+    return folder != nullptr ? by_hand_run(job->result.setup, folder) : STATUS_CANNOT_TELL;
 }
 
 int real_command(int argc, char **argv)

@@ -8,8 +8,6 @@
 #ifndef ORDEM_ENGINE_REAL_COMMAND_H
 #define ORDEM_ENGINE_REAL_COMMAND_H
 
-#include <stdbool.h>
-
 /* argv[0] is "run". Returns the exit status: 0 all guarantees hold, 1 one is violated, 2 cannot tell. */
 int real_command(int argc, char **argv);
 

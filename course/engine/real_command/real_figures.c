@@ -47,7 +47,7 @@ static int compare_values(const void *a, const void *b)
 struct real_spread real_figure_spread(const struct judged_run *runs, int count, enum real_figure figure)
 {
     double *values = memory_new((size_t)count * sizeof *values);
-    struct real_spread spread = {0};
+    struct real_spread spread = {};
     int known = 0;
 
     for (int i = 0; i < count; i++) {

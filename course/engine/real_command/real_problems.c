@@ -31,7 +31,7 @@ static const char *quote(const struct symbol *text)
 
 static const char *word_deafness(const struct real_run *run, const struct real_event *event)
 {
-    if (event->body != NULL) {
+    if (event->body != nullptr) {
         return STRING_KEPT(
             _("%s listens only on the address %s, but the lab connects to 127.0.0.1. Listen on "
               "127.0.0.1, or on 0.0.0.0."),
@@ -57,7 +57,7 @@ static bool gave_output(const struct real_run *run, int node)
 static const char *word_almost_output(const struct real_run *run, const struct real_event *event)
 {
     if (gave_output(run, event->node)) {
-        return NULL;
+        return nullptr;
     }
     return STRING_KEPT(
         _("An output is a JSON object with double quotes, alone on its line. So this line of %s "
@@ -67,7 +67,7 @@ static const char *word_almost_output(const struct real_run *run, const struct r
 
 static const char *word_exit(const struct real_event *event)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     const struct symbol *last_line = body_string(symbol_text(event->body));
 
     buffer_add_format(&out,
@@ -119,7 +119,7 @@ static const char *word_conduct(const struct real_run *run, const struct real_ev
         return _("RMI opens connections of its own, which do not lead through the lab. So only crashes and "
                  "pauses were tried, and no messages were counted.");
     default:
-        return NULL;
+        return nullptr;
     }
 }
 
@@ -165,7 +165,8 @@ static void find_output_problems(struct real_result *result, const struct judged
     }
     for (const struct real_event *event = run->stage.events; event < run->stage.events + run->count;
          event++) {
-        if (event->kind == REAL_OUTPUT && exercise_find_output(run->setup->exercise, event->type) == NULL) {
+        if (event->kind == REAL_OUTPUT &&
+            exercise_find_output(run->setup->exercise, event->type) == nullptr) {
             add_problem(result,
                         STRING_KEPT(_("The exercise has no output \"%s\", so such lines count as the log."),
                                     quote(event->type)));
@@ -187,7 +188,7 @@ void real_problems_find(struct real_result *result)
             continue;
         }
         const char *sentence = word_conduct(run, event);
-        if (sentence != NULL) {
+        if (sentence != nullptr) {
             add_problem(result, sentence);
             reported |= BIT_OF(event->kind);
         }

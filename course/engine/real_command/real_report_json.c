@@ -55,7 +55,7 @@ static void add_lives(struct buffer *out, const struct real_run *run)
     buffer_add_char(out, '}');
 }
 
-/* The name that the option's schedule has for an event; NULL if the event is no fault. */
+/* The name that the option's schedule has for an event; nullptr if the event is no fault. */
 static const char *intervention_name(const struct real_event *event, unsigned crashed)
 {
     if (event->kind == REAL_CRASH) {
@@ -64,7 +64,7 @@ static const char *intervention_name(const struct real_event *event, unsigned cr
     if (event->kind == REAL_START && has_bit(crashed, event->node)) {
         return schedule_action_name(SCHEDULE_RESTART);
     }
-    return event->kind >= REAL_PAUSE && event->kind <= REAL_HEAL ? real_event_name(event->kind) : NULL;
+    return event->kind >= REAL_PAUSE && event->kind <= REAL_HEAL ? real_event_name(event->kind) : nullptr;
 }
 
 static void add_target(struct buffer *out, const struct real_event *event)
@@ -73,7 +73,7 @@ static void add_target(struct buffer *out, const struct real_event *event)
 
     for (int node = 0; node < REAL_NODES_MAX; node++) {
         bool is_listed =
-            event->node < 0 && strstr(event->body->string, STRING_OF("\"%s\"", node_name(node))) != NULL;
+            event->node < 0 && strstr(event->body->string, STRING_OF("\"%s\"", node_name(node))) != nullptr;
         if (node == event->node || is_listed) {
             schedule_add_name(target, text_of(node_name(node)));
         }
@@ -90,7 +90,7 @@ static void add_interventions(struct buffer *out, const struct real_run *run)
     for (const struct real_event *event = run->stage.events; event < run->stage.events + run->count;
          event++) {
         const char *name = intervention_name(event, crashed);
-        if (name != NULL) {
+        if (name != nullptr) {
             json_add_int(out, STRING_OF("%s{\"at_us\":", separator), event->at_us - run->began_us);
             json_add_string(out, ",\"event\":", text_of(name));
             add_target(out, event);

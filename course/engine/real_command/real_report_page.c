@@ -87,14 +87,14 @@ static enum diagram_mark mark_of(const struct run_drawing *drawing, const struct
 
 static void draw_mark(struct run_drawing *drawing, const struct real_event *event)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     real_words_event(drawing->run, event, &text);
     if (text.length > 0) {
         if (event->kind != REAL_OUTPUT) {
             diagram_set_margin(&drawing->diagram, time_in(drawing->run, event));
         }
-        diagram_mark(&drawing->diagram, event->node >= 0 ? node_name(event->node) : NULL,
+        diagram_mark(&drawing->diagram, event->node >= 0 ? node_name(event->node) : nullptr,
                      mark_of(drawing, event), buffer_string(&text));
         memset(drawing->last_sent, 0, sizeof drawing->last_sent);
     }
@@ -132,9 +132,9 @@ static void add_diagram(struct buffer *out, const struct judged_run *judged)
 {
     const struct real_run *run = &judged->run;
     const struct real_verdict *failure = judged_run_failure(judged);
-    size_t count = failure != NULL ? failure->shown_count : run->count;
+    size_t count = failure != nullptr ? failure->shown_count : run->count;
     struct run_drawing drawing = {run,
-                                  {.events_max = DRAWN_EVENTS, .is_failure = failure != NULL},
+                                  {.events_max = DRAWN_EVENTS, .is_failure = failure != nullptr},
                                   memory_new((run->stage.count + 1) * sizeof *drawing.arrows)};
 
     for (size_t i = 0; i <= run->stage.count; i++) {
@@ -191,7 +191,7 @@ static void add_facts(struct buffer *out, const struct real_result *result)
 static void add_costs(struct buffer *out, const struct real_result *result, int program)
 {
     const struct real_options *options = real_result_repeats(result, program, 0)->run.setup->options;
-    struct real_column columns[REAL_NODES_MAX] = {0};
+    struct real_column columns[REAL_NODES_MAX] = {};
 
     for (int i = 0; i < options->size_count; i++) {
         columns[i] = real_figures_column(result, program, i);
@@ -239,12 +239,12 @@ static bool add_chart(struct buffer *out, const struct real_result *result, enum
     return has_point;
 }
 
-_Static_assert(REAL_PROGRAMS_MAX <= CHART_LINES_MAX, "each program has a line");
+static_assert(REAL_PROGRAMS_MAX <= CHART_LINES_MAX, "each program has a line");
 
 static void add_figures(struct buffer *out, const struct real_result *result)
 {
     const struct real_options *options = result->setup->options;
-    struct buffer method = {0};
+    struct buffer method = {};
 
     html_add_element(out, "h2", _("Costs"));
     if (options->size_count > 1 || options->rival_count > 0) {
@@ -300,7 +300,7 @@ static void add_verdicts(struct buffer *out, const struct real_result *result)
 {
     for (int i = 0; i < result->setup->exercise->guarantee_count; i++) {
         enum real_outcome outcome = real_result_deciding_run(result, i)->verdicts[i].outcome;
-        struct buffer text = {0};
+        struct buffer text = {};
         buffer_add_format(&text, "%s ", real_words_mark(outcome));
         real_words_verdict(result, i, &text);
         html_add_element(out, STRING_OF("p class=\"verdict mark%d\"", (int)outcome), buffer_string(&text));
@@ -333,7 +333,7 @@ static void add_runs(struct buffer *out, const struct real_result *result)
 
 void real_report_page(const struct real_result *result, struct buffer *out)
 {
-    struct buffer heading = {0};
+    struct buffer heading = {};
 
     real_words_heading(result, &heading);
     html_add_head(out, buffer_string(&heading), STYLE);

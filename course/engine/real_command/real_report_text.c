@@ -26,7 +26,7 @@ static void add_padding(struct buffer *out, const char *text, size_t columns)
 
 static bool is_in_story(const struct real_run *run, size_t at)
 {
-    struct buffer line = {0};
+    struct buffer line = {};
 
     real_words_event(run, &run->stage.events[at], &line);
     bool has_line = line.length > 0;
@@ -37,7 +37,7 @@ static bool is_in_story(const struct real_run *run, size_t at)
 /* The last requests, outputs and faults before a violation. The page has the messages. */
 static void add_story(struct buffer *out, const struct real_run *run, size_t count)
 {
-    struct buffer line = {0};
+    struct buffer line = {};
     size_t first = count;
 
     for (int lines = 0; first > 0 && lines < STORY_LINES;) {
@@ -80,7 +80,7 @@ static void add_row(struct buffer *out, const struct real_column *columns, int c
                     bool shows_ranges)
 {
     const char *title = shows_ranges ? "" : columns->cells[row].title;
-    struct buffer line = {0};
+    struct buffer line = {};
     size_t length = 0; /* up to the last text */
 
     buffer_add_format(&line, "  %s", title);
@@ -102,7 +102,7 @@ static void add_row(struct buffer *out, const struct real_column *columns, int c
 static void add_costs(struct buffer *out, const struct real_result *result, int program)
 {
     const struct real_options *options = real_result_repeats(result, program, 0)->run.setup->options;
-    struct real_column columns[REAL_NODES_MAX] = {0};
+    struct real_column columns[REAL_NODES_MAX] = {};
 
     for (int i = 0; i < options->size_count; i++) {
         columns[i] = real_figures_column(result, program, i);
@@ -125,7 +125,7 @@ static void add_costs(struct buffer *out, const struct real_result *result, int 
 
 void real_report_text(const struct real_result *result, struct buffer *out)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     real_words_heading(result, &text);
     add_paragraph(out, "", &text);
@@ -138,7 +138,7 @@ void real_report_text(const struct real_result *result, struct buffer *out)
     for (const struct judged_run *judged = result->runs; judged < result->runs + result->run_count;
          judged++) {
         const struct real_verdict *failure = judged_run_failure(judged);
-        if (failure != NULL && failure->outcome == REAL_VIOLATED) {
+        if (failure != nullptr && failure->outcome == REAL_VIOLATED) {
             add_story(out, &judged->run, failure->shown_count);
             break;
         }
@@ -154,10 +154,10 @@ void real_report_text(const struct real_result *result, struct buffer *out)
     buffer_add_string(&text, real_words_caveat());
     add_paragraph(out, "", &text);
     buffer_add_format(out, _("The logs: %s\n"), result->folder);
-    if (result->page != NULL) {
+    if (result->page != nullptr) {
         buffer_add_format(out, _("The report: %s\n"), result->page);
     }
-    if (result->table != NULL && result->run_count > 1) {
+    if (result->table != nullptr && result->run_count > 1) {
         buffer_add_format(out, _("The figures: %s\n"), result->table);
     }
     buffer_free(&text);

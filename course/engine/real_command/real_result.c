@@ -50,7 +50,7 @@ const struct judged_run *real_result_worst_run(const struct real_result *result,
     return worst_on(result->runs, result->run_count, guarantee);
 }
 
-/* Returns a run of the first program whose runs have all left the guarantee untested, or NULL. */
+/* Returns a run of the first program whose runs have all left the guarantee untested, or nullptr. */
 static const struct judged_run *find_untested(const struct real_result *result, int guarantee)
 {
     int each = result->run_count / (result->setup->options->rival_count + 1); /* the runs of one program */
@@ -61,7 +61,7 @@ static const struct judged_run *find_untested(const struct real_result *result, 
             return worst;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct judged_run *real_result_deciding_run(const struct real_result *result, int guarantee)
@@ -69,7 +69,7 @@ const struct judged_run *real_result_deciding_run(const struct real_result *resu
     const struct judged_run *worst = real_result_worst_run(result, guarantee);
     const struct judged_run *untested = find_untested(result, guarantee);
 
-    return worst->verdicts[guarantee].outcome == REAL_HOLDS && untested != NULL ? untested : worst;
+    return worst->verdicts[guarantee].outcome == REAL_HOLDS && untested != nullptr ? untested : worst;
 }
 
 bool judged_run_has_evidence(const struct judged_run *judged)
@@ -106,11 +106,11 @@ const struct judged_run *judged_runs_worst(const struct judged_run *runs, int co
 
 const struct real_verdict *judged_run_failure(const struct judged_run *judged)
 {
-    const struct real_verdict *first = NULL;
+    const struct real_verdict *first = nullptr;
 
     for (int i = 0; i < judged->run.setup->exercise->guarantee_count; i++) {
         const struct real_verdict *verdict = &judged->verdicts[i];
-        bool is_better = first == NULL || verdict->outcome > first->outcome ||
+        bool is_better = first == nullptr || verdict->outcome > first->outcome ||
                          (verdict->outcome == first->outcome && verdict->shown_count < first->shown_count);
         if (verdict->shown_count > 0 && is_better) {
             first = verdict;

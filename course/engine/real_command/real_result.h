@@ -17,7 +17,7 @@ struct real_result {
     int run_count;
     struct arguments problems; /* sentences in the user's language */
 
-    /* As the user reaches them. A file is NULL if it could not be written. */
+    /* As the user reaches them. A file is nullptr if it could not be written. */
     const char *folder, *page, *table;
 };
 
@@ -46,7 +46,7 @@ enum real_outcome judged_run_outcome(const struct judged_run *judged);
 /* The first of `count` runs with the worst outcome. */
 const struct judged_run *judged_runs_worst(const struct judged_run *runs, int count);
 
-/* Of the verdicts that have a run to show, the worst one that ends earliest. NULL if there is none. */
+/* Of the verdicts that have a run to show, the worst one that ends earliest. nullptr if there is none. */
 const struct real_verdict *judged_run_failure(const struct judged_run *judged);
 
 void real_result_free(struct real_result *result);

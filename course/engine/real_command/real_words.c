@@ -6,8 +6,10 @@
 
 const char *real_words_mark(enum real_outcome outcome)
 {
-    static const char *const marks[] = {
-        [REAL_NOT_TRIED] = "–", [REAL_HOLDS] = "✓", [REAL_UNKNOWN] = "?", [REAL_VIOLATED] = "✗"};
+    static const char *const marks[] = {[REAL_NOT_TRIED] = "–",
+                                        [REAL_HOLDS] = "✓",
+                                        [REAL_UNKNOWN] = "?",
+                                        [REAL_VIOLATED] = "✗"};
 
     return marks[outcome];
 }
@@ -25,7 +27,7 @@ const char *real_words_json_outcome(enum real_outcome outcome)
 const char *real_words_name_run(const struct real_result *result, const struct real_run *run)
 {
     const struct real_options *options = result->setup->options;
-    struct buffer name = {0};
+    struct buffer name = {};
 
     if (options->rival_count > 0) {
         buffer_add_format(&name, "%s, ", real_options_name_program(run->setup->options));
@@ -76,7 +78,7 @@ void real_words_event(const struct real_run *run, const struct real_event *event
     bool is_output = event->kind == REAL_OUTPUT && real_view_has_output(run, event);
     bool has_given = event->kind == REAL_START && event->body->length > strlen("{}");
 
-    if (words[event->kind] != NULL) {
+    if (words[event->kind] != nullptr) {
         buffer_add_string(out, _(words[event->kind]));
     }
     if (is_output || has_given || event->kind == REAL_REQUEST || event->kind == REAL_FINALLY ||

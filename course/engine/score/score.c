@@ -20,7 +20,7 @@ int score_find_missing_outputs(const struct evaluation *evaluation)
 struct score score_evaluation(const struct evaluation *evaluation)
 {
     const struct exercise *exercise = evaluation->harness.exercise;
-    struct score score = {0};
+    struct score score = {};
 
     if (harness_has_fatal_error(&evaluation->harness)) {
         return score;

@@ -65,7 +65,7 @@ static struct node_event find_common_event(const struct world *world, int node, 
             return (struct node_event){ON_REQUEST, .content = world_make_request(world, form, node, other)};
         }
     }
-    return (struct node_event){0};
+    return (struct node_event){};
 }
 
 static bool has_failed(const struct reaction *reaction)
@@ -82,14 +82,14 @@ static bool has_failed(const struct reaction *reaction)
  * has decided. A restart may change that. */
 bool amnesia_threatens(struct world *world, int node, int ticks_max)
 {
-    struct node_memory copy = {0};
+    struct node_memory copy = {};
     const struct reaction *start = harness_react(world->harness, node, &copy, world_start_event(world, node));
     struct node_event event = world_stamp(world, node, find_common_event(world, node, start));
 
     if (has_failed(start)) {
         return true;
     }
-    if (event.content == NULL) {
+    if (event.content == nullptr) {
         return false;
     }
     uint64_t forgetful = probe(world, node, copy, event, ticks_max);

@@ -39,11 +39,11 @@ static struct place *find_or_add(struct corpus *corpus, struct situation situati
 {
     size_t *index = table_get(&corpus->indexes, situation.hash);
 
-    if (index != NULL) {
+    if (index != nullptr) {
         return &corpus->places[*index];
     }
     if (corpus->count == PLACES_MAX) {
-        return NULL;
+        return nullptr;
     }
     index = memory_new(sizeof *index);
     *index = corpus->count;
@@ -58,7 +58,7 @@ void corpus_add(struct corpus *corpus, const struct corpus_visit *visit, const s
     struct place *place = find_or_add(corpus, visit->situation);
     struct trace way = *trace;
 
-    if (place == NULL) {
+    if (place == nullptr) {
         return;
     }
     place->visits++;
@@ -76,7 +76,7 @@ const struct trace *corpus_choose(struct corpus *corpus, struct random *random, 
     double sum = 0;
 
     if (corpus->count == 0) {
-        return NULL;
+        return nullptr;
     }
     for (size_t i = 0; i < corpus->count; i++) {
         sum += corpus->places[i].weight;
@@ -93,11 +93,11 @@ const struct trace *corpus_choose(struct corpus *corpus, struct random *random, 
 
 void corpus_copy(struct corpus *to, const struct corpus *from)
 {
-    *to = (struct corpus){0};
+    *to = (struct corpus){};
     for (const struct place *original = from->places; to->count < from->count; original++) {
         struct place *place = find_or_add(to, original->situation);
         *place = *original;
-        place->trace = (struct trace){0};
+        place->trace = (struct trace){};
         trace_copy(&place->trace, &original->trace);
     }
 }
@@ -109,5 +109,5 @@ void corpus_free(struct corpus *corpus)
     }
     free(corpus->places);
     table_free(&corpus->indexes);
-    *corpus = (struct corpus){0};
+    *corpus = (struct corpus){};
 }

@@ -25,7 +25,7 @@ struct corpus_visit {
 void corpus_add(struct corpus *corpus, const struct corpus_visit *visit, const struct trace *trace);
 
 /* Chooses a run to continue. It prefers conflicts, and simple situations that few runs have reached. The
- * visit is the end of the trace, which is valid until the next corpus_add. NULL if the corpus is empty. */
+ * visit is the end of the trace, which is valid until the next corpus_add. nullptr if the corpus is empty. */
 const struct trace *corpus_choose(struct corpus *corpus, struct random *random, struct corpus_visit *visit);
 
 /* `to` gets memory of its own. */

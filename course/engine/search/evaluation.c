@@ -87,7 +87,7 @@ static bool is_syntax_error(const struct node_action *report)
 /* A node that cannot even start has no run to show. This also covers syntax errors. */
 static void check_start(struct harness *harness)
 {
-    struct world world = {0};
+    struct world world = {};
     struct ruling ruling;
 
     world_begin(&world, harness, &(struct trace){.size = harness->exercise->levels[0].sizes[0]});
@@ -103,15 +103,15 @@ static void check_start(struct harness *harness)
 
 static bool has_requests(const struct exercise_level *level)
 {
-    return level->client_count > 0 || level->finally.type != NULL;
+    return level->client_count > 0 || level->finally.type != nullptr;
 }
 
 /* True if nodes that do nothing break a guarantee, as when they must elect a leader without a request. */
 static bool demands_initiative(struct harness *harness, int level)
 {
     const struct exercise_level *settings = &harness->exercise->levels[level];
-    struct world world = {0};
-    struct observations silence = {0};
+    struct world world = {};
+    struct observations silence = {};
 
     world_begin(&world, harness, &(struct trace){.level = level, .size = settings->sizes[0]});
     for (size_t i = 0; i < world.observations.count; i++) {
@@ -120,7 +120,7 @@ static bool demands_initiative(struct harness *harness, int level)
         }
     }
     const struct symbol *end = symbol_of_string("{\"troubled\":false}");
-    observations_add(&silence, (struct observation){OBSERVED_END, -1, NULL, end, world_true_time(&world)});
+    observations_add(&silence, (struct observation){OBSERVED_END, -1, nullptr, end, world_true_time(&world)});
     traffic_begin(&silence.traffic, settings, world.trace.clock_leads_ms, NODES_MAX);
     unsigned broken = checker_judge(&harness->checker, &silence).broken;
     free(silence.items);
@@ -200,14 +200,14 @@ static void search_gentle_level(struct evaluation *evaluation, int level, bool i
     struct harness *harness = &evaluation->harness;
     const struct exercise_level *settings = &harness->exercise->levels[level];
     struct hash_set seen_by_others = harness->seen;
-    struct experience experience = {0};
+    struct experience experience = {};
     struct search_options options = {.level = level,
                                      .seed = seed_of_gentle(settings),
                                      .work = shard_work(settings->own_work_percent),
                                      .wanted = is_complete ? 0 : ~0U,
                                      .experience = &experience};
 
-    harness->seen = (struct hash_set){0};
+    harness->seen = (struct hash_set){};
     if (!evaluation->costs.never_rests) {
         exhaustive_search(harness, level, work_of_small_runs(options.work), &evaluation->levels[level]);
     }
@@ -353,7 +353,7 @@ static struct progress search_levels(struct evaluation *evaluation, const struct
 {
     const struct exercise *exercise = evaluation->harness.exercise;
     struct progress progress = {options->levels != 0 ? options->levels : all_levels(exercise)};
-    struct experience experiences[LEVELS_MAX] = {0};
+    struct experience experiences[LEVELS_MAX] = {};
     struct shards shards = {
         .seed = options->seed,
         .count = 1,
@@ -393,7 +393,7 @@ static void refuse_seconds(const struct world *world, int guarantee)
     bool gets_nowhere =
         harness->exercise->guarantees[guarantee].is_progress || world->fault.kind == FAULT_PACKETS;
 
-    if (timer != NULL && gets_nowhere && strchr(timer->written_ms->string, '.') != NULL) {
+    if (timer != nullptr && gets_nowhere && strchr(timer->written_ms->string, '.') != nullptr) {
         error_set(fatal_error_blame(&harness->fatal_error, BLAME_STUDENT), ERROR_PROCESS,
                   "%.100s: %.20s was taken as milliseconds. If you meant seconds, multiply the times of all "
                   "timers by 1000",
@@ -404,7 +404,7 @@ static void refuse_seconds(const struct world *world, int guarantee)
 /* Repeats a run with every event going to the program. A run that a shard found must fail here, too. */
 static void verify_counterexample(struct harness *harness, const struct trace *trace, int guarantee)
 {
-    struct world world = {0};
+    struct world world = {};
 
     harness->host.is_verifying = !trace->ends_calmly; /* the calm ending is too long for that */
     if (!has_bit(replay_trace(&world, harness, trace, PATIENCE_FULL), guarantee)) {
@@ -420,7 +420,7 @@ static void try_alternatives(struct harness *harness, struct trace *trace, int g
     uint64_t work_limit = harness->work + ALTERNATIVES_WORK;
 
     for (int i = 0; i < ALTERNATIVES && harness->work < work_limit; i++) {
-        struct level_result result = {0};
+        struct level_result result = {};
         struct trace *alternative = &result.counterexamples[guarantee].trace;
         struct search_options options = {trace->level, random_mix(seed, (uint64_t)i),
                                          work_limit - harness->work, trace->size, BIT_OF(guarantee)};
@@ -456,7 +456,7 @@ static bool carry(struct evaluation *evaluation, const struct trace *trace, int 
 {
     struct level_result *result = &evaluation->levels[level];
     struct trace plan = *trace;
-    struct world world = {0};
+    struct world world = {};
 
     plan.level = level;
     bool fails = fits_level(trace, &evaluation->harness.exercise->levels[level]) &&
@@ -607,7 +607,7 @@ static void refuse_slowness(struct evaluation *evaluation, const struct evaluati
 static void run_with(struct evaluation *evaluation, const struct evaluation_options *options)
 {
     struct harness *harness = &evaluation->harness;
-    struct level_result sample = {0};
+    struct level_result sample = {};
 
     check_start(harness);
     refuse_idle_levels(harness);

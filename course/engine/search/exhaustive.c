@@ -77,7 +77,7 @@ static uint16_t count_visible(const struct reaction *reaction)
 {
     uint16_t count = 0;
 
-    for (size_t i = 0; reaction != NULL && i < reaction->count && i < ACTIONS_MAX; i++) {
+    for (size_t i = 0; reaction != nullptr && i < reaction->count && i < ACTIONS_MAX; i++) {
         count += node_action_is_visible(&reaction->actions[i]);
     }
     return count;
@@ -233,7 +233,7 @@ static bool try_nodes(struct explorer *explorer, struct trace settings, uint64_t
 {
     const struct harness *harness = explorer->harness;
     const struct exercise_level *level = &harness->exercise->levels[settings.level];
-    struct complete_size size = {0};
+    struct complete_size size = {};
     uint64_t work_limit = harness->work + work;
     int faults = level->loses || level->duplicates || level->crashes > 0;
     int exact = count_scripts(level, true);

@@ -41,5 +41,5 @@ void level_result_free(struct level_result *result)
         trace_free(&result->counterexamples[i].trace);
     }
     trace_free(&result->slowest);
-    *result = (struct level_result){0};
+    *result = (struct level_result){};
 }

@@ -210,19 +210,19 @@ static void plan_busy_run(struct search *search, struct run_plan *plan)
 static void plan_phases(struct search *search, struct run_plan *plan)
 {
     struct experience *experience = search->experience;
-    const struct trace *start = NULL;
-    struct corpus_visit visit = {0};
+    const struct trace *start = nullptr;
+    struct corpus_visit visit = {};
     int steps = search->level->steps;
     bool goes_deep = !plan->ends_calmly && !search->level->has_turns && tactic_is_on("depth");
 
     if (tactic_chance("corpus", &search->random, goes_deep ? CHANCE_OF_DEPTH : CHANCE_OF_CONTINUATION)) {
         start = corpus_choose(&experience->corpus, &search->random, &visit);
     }
-    if (start != NULL) {
+    if (start != nullptr) {
         int mean = steps * CONTINUATION_PERCENT / 100;
         steps = mean / 2 + draw(search, mean + 1);
     }
-    plan->start = start != NULL ? *start : draw_settings(search, 0);
+    plan->start = start != nullptr ? *start : draw_settings(search, 0);
     plan->free_steps = visit.moves - visit.steps;
     plan->has_forgotten = visit.situation.has_forgotten;
 
@@ -239,7 +239,7 @@ static struct run_plan plan_run(struct search *search, bool ends_calmly)
                             .first_count_max = limit_counts(experience),
                             .ends_calmly = ends_calmly,
                             .notes_situations =
-                                search->options->experience != NULL && !search->budget.has_lulls,
+                                search->options->experience != nullptr && !search->budget.has_lulls,
                             .shapes = &search->shapes};
 
     if (search->way.count > 0) {
@@ -263,7 +263,7 @@ static struct run_plan plan_run(struct search *search, bool ends_calmly)
  * ending. And the last requests to a service show what its nodes have stored. */
 static uint64_t find_calm_percent(const struct search *search)
 {
-    bool is_service = search->level->has_turns && search->level->finally.type != NULL;
+    bool is_service = search->level->has_turns && search->level->finally.type != nullptr;
     bool tells_most = search->budget.has_lulls || is_service ||
                       level_adds_only_minority(search->harness->exercise, search->options->level);
 
@@ -387,7 +387,7 @@ static bool has_result(const struct search *search)
     const struct search_options *options = search->options;
 
     return harness_has_fatal_error(search->harness) || (search->result->broken & options->wanted) != 0 ||
-           (options->is_stopped != NULL && *options->is_stopped);
+           (options->is_stopped != nullptr && *options->is_stopped);
 }
 
 static void play_batch(struct search *search, int batch)
@@ -430,7 +430,7 @@ static void search_without_lulls(struct search *search)
     while (work_done(search) < search->budget.work && !has_result(search)) {
         try_batch(search, size_batch(search));
     }
-    if (search->options->experience != NULL) {
+    if (search->options->experience != nullptr) {
         sample_waits(search);
     }
     search->experience->work += work_done(search);
@@ -493,16 +493,16 @@ static void search_with_lulls(struct search *search)
 void search_level(struct harness *harness, const struct search_options *options, struct level_result *result)
 {
     struct search *search = memory_new_zeroed(1, sizeof *search);
-    struct experience own = {0};
+    struct experience own = {};
 
     search->harness = harness;
     search->options = options;
     search->level = &harness->exercise->levels[options->level];
     search->result = result;
-    search->experience = options->experience != NULL ? options->experience : &own;
+    search->experience = options->experience != nullptr ? options->experience : &own;
     search->random = (struct random){options->seed};
     search_without_lulls(search);
-    if (options->experience != NULL) {
+    if (options->experience != nullptr) {
         result->is_too_slow = waits_are_too_long(&options->experience->waits);
         search_with_lulls(search);
     }

@@ -23,8 +23,8 @@ struct search_options {
     uint64_t work;
     int size_max;                            /* no run has more nodes; 0 for no limit */
     unsigned wanted;                         /* the search ends when it has broken one of these guarantees */
-    const volatile sig_atomic_t *is_stopped; /* or when this is set; may be NULL */
-    struct experience *experience; /* which the search uses and extends; with NULL all runs are new */
+    const volatile sig_atomic_t *is_stopped; /* or when this is set; may be nullptr */
+    struct experience *experience; /* which the search uses and extends; with nullptr all runs are new */
 };
 
 /* Adds its runs to `result`. With an experience, runs with lulls follow the others, and get more work. */

@@ -21,7 +21,7 @@ static int64_t value_of_string(struct text string)
 
 static void add_token(struct shape *shape, struct text json)
 {
-    struct token token = {0};
+    struct token token = {};
 
     if (json.bytes[0] == '"') {
         token.value = value_of_string((struct text){json.bytes + 1, json.length - 2});
@@ -67,7 +67,7 @@ const struct shape *shape_of(struct table *shapes, struct text json, uint64_t ha
 {
     struct shape *shape = table_get(shapes, hash);
 
-    if (shape == NULL) {
+    if (shape == nullptr) {
         struct json_scan scan = json_scan_of(json);
         shape = memory_new_zeroed(1, sizeof *shape);
         add_value(shape, &scan);

@@ -72,7 +72,7 @@ static bool search_one(const struct shards *shards, struct harness *harness,
 {
     harness_forget(harness);
     for (int level = 0; level < harness->exercise->level_count; level++) {
-        struct level_result result = {0};
+        struct level_result result = {};
         if (has_bit(shards->levels, level)) {
             shards_search_level(shards, harness, level, &result);
         }
@@ -124,7 +124,7 @@ static void search_in_worker(void *context, const volatile sig_atomic_t *is_canc
     struct shards *shards = context;
     const struct harness *model = shards->model;
     struct harness harness;
-    struct report report = {0};
+    struct report report = {};
 
     shards->is_stopped = is_cancelled;
     harness_open(&harness, model->exercise, model->host.solution, model->host.mode);
@@ -171,10 +171,10 @@ static bool read_report(struct text text, struct harness *harness, struct level_
     text = (struct text){text.bytes + sizeof report + details, text.length - sizeof report - details};
     for (int level = 0; level < exercise->level_count; level++) {
         struct level_result *result = &report.levels[level];
-        result->slowest = (struct trace){0};
+        result->slowest = (struct trace){};
         for (int guarantee = 0; guarantee < GUARANTEES_MAX; guarantee++) {
             struct trace *trace = &result->counterexamples[guarantee].trace;
-            *trace = (struct trace){0};
+            *trace = (struct trace){};
             is_valid =
                 is_valid && (!has_bit(result->broken, guarantee) || trace_read(trace, exercise, &text));
         }
@@ -186,7 +186,7 @@ static bool read_report(struct text text, struct harness *harness, struct level_
 
 void shards_finish(struct shards *shards, struct harness *harness, struct level_result levels[LEVELS_MAX])
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     worker_finish(&shards->worker, &out);
     if (!read_report(buffer_text(&out), harness, levels)) {

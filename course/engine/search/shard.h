@@ -17,7 +17,7 @@ struct shards {
     unsigned levels;                         /* a set */
     bool is_complete;                        /* they go on after a failure */
     struct experience *experiences;          /* one for each level; only shard 0 extends them */
-    const volatile sig_atomic_t *is_stopped; /* may be NULL */
+    const volatile sig_atomic_t *is_stopped; /* may be nullptr */
 
     const struct harness *model; /* see shards_start */
     struct worker worker;

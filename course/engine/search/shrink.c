@@ -101,7 +101,7 @@ static bool attempt(struct shrinker *shrinker)
  * its next event. */
 static void append_events(struct trace *plan, const struct move *first, const struct move *end)
 {
-    uint16_t ticks[NODES_MAX] = {0};
+    uint16_t ticks[NODES_MAX] = {};
 
     for (const struct move *move = first; move < end; move++) {
         uint16_t *own = &ticks[move->node];
@@ -158,7 +158,7 @@ static bool replace_calm_by_lull(struct shrinker *shrinker)
 static void drop_calm(struct shrinker *shrinker)
 {
     const struct world *world = &shrinker->world;
-    struct trace unfolded = {0};
+    struct trace unfolded = {};
 
     if (!shrinker->best->ends_calmly ||
         shrinker->harness->exercise->guarantees[shrinker->guarantee].is_progress) {
@@ -310,7 +310,7 @@ static bool reset_chance(struct shrinker *shrinker)
         new_plan(shrinker)->start_ms = 0;
         is_better = attempt(shrinker) || is_better;
     }
-    if (memcmp(best->clock_leads_ms, (int[NODES_MAX]){0}, sizeof best->clock_leads_ms) != 0) {
+    if (memcmp(best->clock_leads_ms, (int[NODES_MAX]){}, sizeof best->clock_leads_ms) != 0) {
         memset(new_plan(shrinker)->clock_leads_ms, 0, sizeof best->clock_leads_ms);
         is_better = attempt(shrinker) || is_better;
     }
@@ -329,7 +329,7 @@ static bool reset_chance(struct shrinker *shrinker)
 
 static void rename_nodes(struct shrinker *shrinker, struct trace *plan)
 {
-    int8_t names[NODES_MAX] = {0};
+    int8_t names[NODES_MAX] = {};
 
     for (int node = 0; node < plan->size; node++) {
         size_t other = random_below(&shrinker->random, (uint64_t)node + 1);
@@ -468,7 +468,7 @@ static uint64_t count_lull_events(const struct trace *trace)
  * further than before. */
 static void unfold_lulls(struct shrinker *shrinker, uint64_t work)
 {
-    struct trace folded = {0};
+    struct trace folded = {};
 
     trace_copy(&folded, shrinker->best);
     shrinker->work_limit = shrinker->harness->work + work;
@@ -496,7 +496,7 @@ static void shrink_all(struct shrinker *shrinker, enum patience patience, uint64
  * may lead to a run in which the nodes are only slow. Nor does it serve a failure that comes late. */
 void shrink_trace(struct harness *harness, struct trace *trace, int guarantee, uint64_t work)
 {
-    struct trace original = {0};
+    struct trace original = {};
     struct shrinker shrinker = {harness, guarantee, .best = trace};
 
     trace_copy(&original, trace);

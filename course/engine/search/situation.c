@@ -77,7 +77,7 @@ void situations_follow(struct situations *situations, const struct world *world)
     unsigned visible = 0;
 
     situations->has_spoken = false;
-    for (size_t i = 0; world->reaction != NULL && i < world->reaction->count; i++) {
+    for (size_t i = 0; world->reaction != nullptr && i < world->reaction->count; i++) {
         const struct node_action *action = &world->reaction->actions[i];
         visible += node_action_is_visible(action);
         if (move->crash_point > 0 && visible > move->crash_point) {
@@ -102,11 +102,11 @@ void situations_mark_forgetting(struct situations *situations)
 /* True if the values of two requests compete for one position of the fact. */
 static bool is_contested(const struct fact *fact, int size)
 {
-    unsigned requests[TOKENS_MAX] = {0}; /* for each position, those whose value a node has there */
+    unsigned requests[TOKENS_MAX] = {}; /* for each position, those whose value a node has there */
 
     for (int node = 0; node < size; node++) {
         const struct shape *shape = fact->values[node];
-        for (int i = 0; shape != NULL && i < shape->count; i++) {
+        for (int i = 0; shape != nullptr && i < shape->count; i++) {
             requests[i] |= token_requests(shape->tokens[i]);
             if (__builtin_popcount(requests[i]) > 1) {
                 return true;
@@ -136,7 +136,7 @@ struct scale {
 
 static void add_to_scale(struct scale *scale, const struct shape *shape, bool with_numbers)
 {
-    for (int i = 0; shape != NULL && i < shape->count; i++) {
+    for (int i = 0; shape != nullptr && i < shape->count; i++) {
         const struct token *token = &shape->tokens[i];
         bool is_known = token->is_number && !with_numbers;
         for (int at = 0; !is_known && at < scale->count; at++) {
@@ -152,9 +152,9 @@ static void add_to_scale(struct scale *scale, const struct shape *shape, bool wi
 /* Hashes a shape with the rank of each token among those of its kind. */
 static uint64_t hash_ranks(const struct scale *scale, const struct shape *shape, bool with_numbers)
 {
-    uint64_t hash = shape != NULL ? shape->hash : 0;
+    uint64_t hash = shape != nullptr ? shape->hash : 0;
 
-    for (int i = 0; shape != NULL && i < shape->count; i++) {
+    for (int i = 0; shape != nullptr && i < shape->count; i++) {
         const struct token *token = &shape->tokens[i];
         unsigned rank = 0;
         for (int at = 0; (with_numbers || !token->is_number) && at < scale->count; at++) {

@@ -66,11 +66,11 @@ static size_t count_like(const struct world *world, const struct move *move)
     return count;
 }
 
-/* The first timer or message of the name that is most frequent in the journal, or NULL. */
+/* The first timer or message of the name that is most frequent in the journal, or nullptr. */
 static const struct happening *find_most_frequent(const struct world *world, size_t *most)
 {
-    const struct happening *found = NULL;
-    struct hash_set counted = {0};
+    const struct happening *found = nullptr;
+    struct hash_set counted = {};
 
     *most = 0;
     for (const struct happening *at = world->journal; at < world->journal + world->journal_count; at++) {
@@ -88,15 +88,15 @@ static const struct happening *find_most_frequent(const struct world *world, siz
 void waits_refuse(struct harness *harness, const struct trace *trace)
 {
     struct world world = {.keeps_journal = true};
-    struct buffer name = {0};
+    struct buffer name = {};
     size_t count;
 
     replay_trace(&world, harness, trace, PATIENCE_FULL);
     const struct happening *repeated = find_most_frequent(&world, &count);
-    if (repeated != NULL && !harness_has_fatal_error(harness)) {
+    if (repeated != nullptr && !harness_has_fatal_error(harness)) {
         struct error *error = fatal_error_blame(&harness->fatal_error, BLAME_STUDENT);
         bool is_timer = repeated->move.kind == MOVE_TIMER;
-        bool has_type = !is_timer && repeated->packet.type != NULL;
+        bool has_type = !is_timer && repeated->packet.type != nullptr;
         body_show_text(&name, symbol_text(has_type ? repeated->packet.type : repeated->content),
                        NAME_COLUMNS);
         if (is_timer) {

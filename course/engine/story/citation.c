@@ -61,7 +61,7 @@ bool citation_names_value(const char *sentence, struct text json)
 {
     const struct symbol *string = body_string(json);
 
-    return has_word(sentence, string != NULL ? symbol_text(string) : json, false);
+    return has_word(sentence, string != nullptr ? symbol_text(string) : json, false);
 }
 
 /* It ignores lists, objects and null, which sentences do not repeat. */
@@ -75,8 +75,8 @@ static struct mention find_mention(const char *sentence, const struct symbol *bo
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name) && json_scan_skip(&scan, &json)) {
         const struct symbol *string = body_string(json);
-        struct text value = string != NULL ? symbol_text(string) : json;
-        bool is_word = string != NULL && strncmp(string->string, "node", strlen("node")) != 0;
+        struct text value = string != nullptr ? symbol_text(string) : json;
+        bool is_word = string != nullptr && strncmp(string->string, "node", strlen("node")) != 0;
         if (json.bytes[0] == '[' || json.bytes[0] == '{' || text_is(json, "null")) {
             continue;
         }
@@ -106,7 +106,7 @@ static bool is_request(const struct happening *entry)
     return is_move(entry, MOVE_REQUEST) || is_move(entry, MOVE_FINALLY);
 }
 
-/* A request, an output or a crash as JSON; NULL for any other entry. */
+/* A request, an output or a crash as JSON; nullptr for any other entry. */
 static const struct symbol *observed_body(const struct happening *entry)
 {
     if (entry->kind == HAPPENED_ACTION && entry->action->kind == NODE_OUTPUTS) {
@@ -115,7 +115,7 @@ static const struct symbol *observed_body(const struct happening *entry)
     if (is_move(entry, MOVE_CRASH) || entry->kind == HAPPENED_CRASH_POINT) {
         return symbol_of_string("{\"type\":\"crash\"}");
     }
-    return is_request(entry) ? entry->content : NULL;
+    return is_request(entry) ? entry->content : nullptr;
 }
 
 /* The number of cited entries after `at` that the sentence cannot tell from it. */
@@ -138,8 +138,8 @@ static bool cite_mentions(struct search *search, int node)
 
     for (size_t i = 0; i < search->end; i++) {
         const struct happening *entry = &search->world->journal[i];
-        const struct symbol *body = entry->node == node ? observed_body(entry) : NULL;
-        if (body != NULL) {
+        const struct symbol *body = entry->node == node ? observed_body(entry) : nullptr;
+        if (body != nullptr) {
             mentions[i] = find_mention(search->sentence, body);
             best = MAX(best, mentions[i].match);
         }
@@ -159,10 +159,10 @@ static void cite_last_observations(struct search *search, int node)
 {
     for (size_t i = search->end; i-- > 0;) {
         const struct happening *entry = &search->world->journal[i];
-        const struct symbol *body = entry->node == node ? observed_body(entry) : NULL;
-        if (body != NULL && is_request(entry)) {
+        const struct symbol *body = entry->node == node ? observed_body(entry) : nullptr;
+        if (body != nullptr && is_request(entry)) {
             search->cited[i] = true;
-        } else if (body != NULL) {
+        } else if (body != nullptr) {
             search->cited[i] = find_mention(search->sentence, body).has_values;
             return;
         }
@@ -242,7 +242,7 @@ void citation_explain_in_english(struct world *world, struct ruling *ruling)
 bool *citation_find(struct world *world, int guarantee, size_t end)
 {
     struct search search = {world, .end = end};
-    struct ruling ruling = {0};
+    struct ruling ruling = {};
 
     search.cited = memory_new_zeroed(world->journal_count + 1, sizeof *search.cited);
     citation_explain_in_english(world, &ruling);

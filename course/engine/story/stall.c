@@ -8,18 +8,18 @@
 #include "course/engine/story/citation.h"
 #include "course/engine/world/replay.h"
 
-/* Plays the run. Returns the English sentence of its verdict, which belongs to a symbol; NULL if it keeps the
- * guarantee. */
+/* Plays the run. Returns the English sentence of its verdict, which belongs to a symbol; nullptr if it keeps
+ * the guarantee. */
 static const char *find_reason(struct world *world, struct harness *harness, const struct trace *trace,
                                int guarantee)
 {
-    struct ruling ruling = {0};
+    struct ruling ruling = {};
 
     if (!has_bit(replay_trace(world, harness, trace, PATIENCE_FULL), guarantee)) {
-        return NULL;
+        return nullptr;
     }
     citation_explain_in_english(world, &ruling);
-    return has_bit(ruling.broken, guarantee) ? ruling.why[guarantee].english : NULL;
+    return has_bit(ruling.broken, guarantee) ? ruling.why[guarantee].english : nullptr;
 }
 
 static unsigned count_finals(const struct world *world)
@@ -39,7 +39,7 @@ static bool names_client_request(const struct world *world, const char *sentence
         const struct observation *item = &world->observations.items[i];
         if (item->kind == OBSERVED_REQUEST) {
             struct text id = body_member(symbol_text(item->body), "id");
-            if (id.bytes != NULL && citation_names_value(sentence, id)) {
+            if (id.bytes != nullptr && citation_names_value(sentence, id)) {
                 return true;
             }
         }
@@ -60,14 +60,14 @@ static unsigned find_named_nodes(const char *sentence, int size)
 
 struct last_requests stall_limit_requests(struct harness *harness, const struct trace *trace, int guarantee)
 {
-    struct world world = {0};
-    struct last_requests fewest = {0};
+    struct world world = {};
+    struct last_requests fewest = {};
 
-    if (harness->exercise->levels[trace->level].finally.type == NULL) {
+    if (harness->exercise->levels[trace->level].finally.type == nullptr) {
         return fewest;
     }
     const char *reason = find_reason(&world, harness, trace, guarantee);
-    if (reason != NULL) {
+    if (reason != nullptr) {
         unsigned all_finals = count_finals(&world);
         const unsigned candidates[] = {0, find_named_nodes(reason, trace->size), BIT_OF(trace->size) - 1};
         size_t first = names_client_request(&world, reason) ? 0 : 1;

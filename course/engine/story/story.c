@@ -89,7 +89,7 @@ static size_t index_of(const struct teller *teller, const struct happening *happ
 
 static const char *show_text(const struct teller *teller, struct text text)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     body_show_text(&shown, text, teller->is_full ? SIZE_MAX : BODY_COLUMNS);
     return symbol_take(&shown)->string;
@@ -97,7 +97,7 @@ static const char *show_text(const struct teller *teller, struct text text)
 
 static const char *show(const struct teller *teller, const struct symbol *json)
 {
-    struct buffer whole = {0};
+    struct buffer whole = {};
 
     body_show(&whole, symbol_text(json));
     return show_text(teller, symbol_text(symbol_take(&whole)));
@@ -205,7 +205,7 @@ static bool *find_routine(const struct teller *teller)
     const struct happening *journal = teller->world.journal;
     const struct happening *end = journal + teller->world.journal_count;
     bool *is_routine = memory_new_zeroed(teller->world.journal_count + 1, sizeof *is_routine);
-    struct hash_set kinds = {0};
+    struct hash_set kinds = {};
     bool is_ending = false;
 
     for (const struct happening *at = journal; at < end; at++) {
@@ -240,7 +240,7 @@ static void take_routine(const struct teller *teller, const bool *is_routine, st
     }
 }
 
-/* The field whose values the calm ending asks for one by one, such as the key of a read; or NULL. */
+/* The field whose values the calm ending asks for one by one, such as the key of a read; or nullptr. */
 static const char *find_each_field(const struct exercise_level *level)
 {
     for (int i = 0; i < level->finally.field_count; i++) {
@@ -248,7 +248,7 @@ static const char *find_each_field(const struct exercise_level *level)
             return level->finally.fields[i].name;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool has_client_used(const struct world *world, const char *field, struct text value)
@@ -269,7 +269,7 @@ static bool is_aside(const struct teller *teller, const struct episode *episode)
     const struct happening *first = episode->first;
     const char *field = find_each_field(teller->world.level);
 
-    if (teller->is_full || field == NULL || first->kind != HAPPENED_MOVE ||
+    if (teller->is_full || field == nullptr || first->kind != HAPPENED_MOVE ||
         first->move.kind != MOVE_FINALLY || episode->end == first + 1) {
         return false;
     }
@@ -289,7 +289,7 @@ static void find_episodes(struct teller *teller)
 {
     bool *is_routine = find_routine(teller);
     const struct happening *end = teller->world.journal + teller->world.journal_count;
-    const struct symbol *last_outputs[NODES_MAX] = {0};
+    const struct symbol *last_outputs[NODES_MAX] = {};
     size_t number = 0;
     bool is_calm = false;
 
@@ -330,7 +330,7 @@ static void find_episodes(struct teller *teller)
  * since its last request or news. */
 static void mark_retries(struct teller *teller)
 {
-    struct hash_set shapes = {0};
+    struct hash_set shapes = {};
     bool is_retrying = false;
 
     for (struct episode *episode = teller->episodes; episode < teller->episodes + teller->count; episode++) {
@@ -370,7 +370,7 @@ static void word_start(const struct teller *teller, const struct happening *star
 static const char *word_event(const struct teller *teller, const struct happening *first)
 {
     const struct move *move = &first->move;
-    struct buffer out = {0};
+    struct buffer out = {};
 
     if (move->kind == MOVE_DELIVER) {
         const char *body = show(teller, first->content);
@@ -404,7 +404,7 @@ static const char *word_event(const struct teller *teller, const struct happenin
 /* Appends nothing for an action that is no send, save or timer. */
 static void word_action(const struct teller *teller, const struct node_action *action, struct buffer *out)
 {
-    const char *name = action->name != NULL ? show_text(teller, symbol_text(action->name)) : "";
+    const char *name = action->name != nullptr ? show_text(teller, symbol_text(action->name)) : "";
 
     if (action->kind == NODE_SENDS) {
         buffer_add_format(out, _("sends %s to %s"), show(teller, action->body), node_name(action->to));
@@ -436,7 +436,7 @@ static void word_print(const struct teller *teller, const struct node_action *pr
 static void add_details(struct teller *teller, const struct episode *episode, const char *head)
 {
     bool crashes = episode->end[-1].kind == HAPPENED_CRASH_POINT;
-    struct buffer text = {0};
+    struct buffer text = {};
     int prints = 0;
 
     for (const struct happening *at = episode->first + 1; at < episode->end; at++) {
@@ -512,8 +512,8 @@ static void add_step(struct teller *teller, const struct episode *episode)
     const struct happening *first = episode->first;
     const char *event = episode->ticks > 0 ? word_ticks(teller, episode) : word_event(teller, first);
     bool lists_outputs = !teller->is_full && episode->end[-1].kind != HAPPENED_CRASH_POINT;
-    struct buffer head = {0};
-    struct buffer text = {0};
+    struct buffer head = {};
+    struct buffer text = {};
     struct story_line line = {LINE_STEP, .first = index_of(teller, first),
                               .end = index_of(teller, episode->end)};
 
@@ -694,7 +694,7 @@ static void add_calm(struct teller *teller)
         text = _("From here on, nothing else fails. The majority must go on alone.");
     }
     add_drawn_remark(teller, text);
-    diagram_mark(&teller->story->diagram, NULL, DIAGRAM_EVENT, text);
+    diagram_mark(&teller->story->diagram, nullptr, DIAGRAM_EVENT, text);
 }
 
 static void add_episodes(struct teller *teller)
@@ -769,12 +769,12 @@ static void add_hint_of_seconds(struct teller *teller)
 {
     const struct node_action *timer = world_find_seconds(&teller->world);
 
-    for (size_t i = 0; timer != NULL && i < teller->count; i++) {
+    for (size_t i = 0; timer != nullptr && i < teller->count; i++) {
         if (teller->episodes[i].ticks > 0 || teller->episodes[i].routine > 0) {
             return;
         }
     }
-    if (timer != NULL) {
+    if (timer != nullptr) {
         add_remark(teller,
                    STRING_OF(_("%s: %s was taken as milliseconds. Did you mean seconds?"),
                              show_text(teller, symbol_text(timer->target)), timer->written_ms->string));
@@ -827,7 +827,7 @@ static void add_ending(struct teller *teller, bool lacks_progress)
 
 static bool ends_sentence(const char *text)
 {
-    return text[0] != '\0' && strchr(".?!", text[strlen(text) - 1]) != NULL;
+    return text[0] != '\0' && strchr(".?!", text[strlen(text) - 1]) != nullptr;
 }
 
 /* A guarantee's title says what should hold. So it follows what happened: after a ✗ it would read as a
@@ -873,7 +873,7 @@ void story_tell_played(struct world *played, int guarantee, size_t broken_at, en
     const struct world *world = &teller.world;
     const struct harness *harness = world->harness;
 
-    *played = (struct world){0};
+    *played = (struct world){};
     set_headline(&teller, guarantee);
     teller.shows_times = world->longest_timer_ms > 0 || world->level->has_true_time;
     story_diagram_begin(&teller.drawing, story, &teller.world, guarantee, broken_at);
@@ -896,7 +896,7 @@ void story_tell_played(struct world *played, int guarantee, size_t broken_at, en
     replay_record(world, &story->trace);
     story->journal_count = world->journal_count;
     story->journal = teller.world.journal;
-    teller.world.journal = NULL;
+    teller.world.journal = nullptr;
     world_free(&teller.world);
 }
 
@@ -908,5 +908,5 @@ void story_free(struct story *story)
     trace_free(&story->trace);
     free(story->parts);
     free(story->journal);
-    *story = (struct story){0};
+    *story = (struct story){};
 }

@@ -19,7 +19,7 @@ struct story_line {
         LINE_REMARK,
         LINE_DRAWN, /* a remark for which the diagram has a row: a loss, or the calm ending */
     } kind;
-    const char *text, *number, *time; /* they belong to symbols; the last two may be NULL */
+    const char *text, *number, *time; /* they belong to symbols; the last two may be nullptr */
     size_t first, end;                /* of a step or an omission: its entries in the journal */
     size_t event;                     /* likewise: the event of the diagram with which its row begins */
 };

@@ -11,7 +11,7 @@
 
 static const char *show(const struct symbol *json)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     body_show(&shown, symbol_text(json));
     return symbol_take(&shown)->string;
@@ -131,7 +131,7 @@ size_t story_diagram_omit(struct story_diagram *drawing, const struct happening 
         }
     }
     size_t own_event = diagram_count_events(&drawing->story->diagram);
-    diagram_mark(&drawing->story->diagram, NULL, DIAGRAM_EVENT, text);
+    diagram_mark(&drawing->story->diagram, nullptr, DIAGRAM_EVENT, text);
     return own_event;
 }
 

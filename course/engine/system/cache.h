@@ -2,7 +2,6 @@
 #ifndef ORDEM_ENGINE_CACHE_H
 #define ORDEM_ENGINE_CACHE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -15,7 +14,7 @@ const char *cache_folder(uint64_t key);
 struct cache_entry {
     const char *folder;
     uint64_t version;
-    FILE *lock; /* NULL if the folder cannot be written */
+    FILE *lock; /* nullptr if the folder cannot be written */
 };
 
 /* Makes the folder, and waits until no other process fills it. Returns true if it has this version.

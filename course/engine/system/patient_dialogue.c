@@ -35,7 +35,7 @@ struct vigil {
 static enum dialogue_status look(struct vigil *vigil, int pid)
 {
     int64_t patience_ms = dialogue_patience_ms();
-    struct activity activity = {0};
+    struct activity activity = {};
     activity_add(&activity, pid);
     int64_t used_ms = activity.used_ms;
     if (!activity.is_runnable) {
@@ -103,5 +103,5 @@ void dialogue_stop(struct dialogue *dialogue)
     buffer_free(&dialogue->questions);
     buffer_free(&dialogue->answers);
     buffer_free(&dialogue->errors);
-    *dialogue = (struct dialogue){0};
+    *dialogue = (struct dialogue){};
 }

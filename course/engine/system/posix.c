@@ -43,7 +43,7 @@ bool system_is_writable(const char *path)
 
 bool system_resolve(const char *path, char resolved[PATH_MAX])
 {
-    return realpath(path, resolved) != NULL;
+    return realpath(path, resolved) != nullptr;
 }
 
 /* Unlike alphasort, this order does not depend on the locale. */
@@ -54,8 +54,8 @@ static int compare_entries(const struct dirent **a, const struct dirent **b)
 
 void system_list(const char *folder, struct arguments *names)
 {
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, NULL, compare_entries);
+    struct dirent **entries = nullptr;
+    int count = scandir(folder, &entries, nullptr, compare_entries);
 
     for (int i = 0; i < count; i++) {
         if (entries[i]->d_name[0] != '.') {
@@ -70,7 +70,7 @@ int64_t system_age_seconds(const char *path)
 {
     struct stat status;
 
-    return stat(path, &status) == 0 ? time(NULL) - status.st_mtime : 0;
+    return stat(path, &status) == 0 ? time(nullptr) - status.st_mtime : 0;
 }
 
 FILE *system_open_locked(const char *path)
@@ -78,7 +78,7 @@ FILE *system_open_locked(const char *path)
     int descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
 
     if (descriptor < 0) {
-        return NULL;
+        return nullptr;
     }
     (void)!lockf(descriptor, F_LOCK, 0);
     return fdopen(descriptor, "r+b");
@@ -109,7 +109,7 @@ bool system_has_command(const char *name)
 {
     const char *path = getenv("PATH");
 
-    for (struct text rest = text_of(path != NULL ? path : "/usr/bin:/bin"); rest.length > 0;) {
+    for (struct text rest = text_of(path != nullptr ? path : "/usr/bin:/bin"); rest.length > 0;) {
         struct text folder = text_take(&rest, ':');
         if (access(PATH_OF("%.*s/%s", (int)folder.length, folder.bytes, name), X_OK) == 0) {
             return true;
@@ -120,16 +120,17 @@ bool system_has_command(const char *name)
 
 int system_hand_over(const struct subprocess *subprocess)
 {
-    for (const char *const *change = subprocess->environment; change != NULL && *change != NULL; change++) {
-        if (strchr(*change, '=') != NULL) {
+    for (const char *const *change = subprocess->environment; change != nullptr && *change != nullptr;
+         change++) {
+        if (strchr(*change, '=') != nullptr) {
             size_t length = strcspn(*change, "=");
             setenv(STRING_OF("%.*s", (int)length, *change), *change + length + 1, 1);
         } else {
             unsetenv(*change);
         }
     }
-    fflush(NULL);
-    if (subprocess->folder == NULL || chdir(subprocess->folder) == 0) {
+    fflush(nullptr);
+    if (subprocess->folder == nullptr || chdir(subprocess->folder) == 0) {
         execvp(subprocess->arguments[0], (char *const *)subprocess->arguments);
     }
     return -errno;

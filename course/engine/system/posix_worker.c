@@ -13,17 +13,16 @@
 
 static volatile sig_atomic_t is_cancelled;
 
-static void cancel(int signal)
+static void cancel(int)
 {
-    (void)signal;
     is_cancelled = true;
 }
 
-static _Noreturn void work(worker_task *task, void *context, int results)
+[[noreturn]] static void work(worker_task *task, void *context, int results)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
-    sigaction(SIGTERM, &(struct sigaction){.sa_handler = cancel}, NULL);
+    sigaction(SIGTERM, &(struct sigaction){.sa_handler = cancel}, nullptr);
     coprocess_die_with_parent();
     task(context, &is_cancelled, &out);
     _exit(is_cancelled || file_write(results, buffer_text(&out)) != 0 ? EXIT_FAILURE : EXIT_SUCCESS);
@@ -61,14 +60,14 @@ void worker_finish(struct worker *worker, struct buffer *out)
         out->length += count > 0 ? (size_t)count : 0;
     }
     close(worker->results);
-    while (waitpid(worker->id, NULL, 0) < 0 && errno == EINTR) {
+    while (waitpid(worker->id, nullptr, 0) < 0 && errno == EINTR) {
     }
     worker->id = 0;
 }
 
 void worker_cancel(struct worker *worker)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     if (worker->id != 0) {
         kill(worker->id, SIGTERM);

@@ -36,7 +36,7 @@ void system_list(const char *folder, struct arguments *names);
 int64_t system_age_seconds(const char *path);
 
 /* Opens or creates a file for reading and writing, and waits until no other process has it open in this way.
- * Returns NULL if it cannot open it. A file system without locks only loses the waiting. */
+ * Returns nullptr if it cannot open it. A file system without locks only loses the waiting. */
 FILE *system_open_locked(const char *path);
 
 /* ---- programs ---- */

@@ -43,7 +43,7 @@ static bool find_request(const struct world *world, struct move *move)
 
 bool calm_advance(struct world *world, int64_t until_ms, int latency_max_ms)
 {
-    struct move move = {0};
+    struct move move = {};
 
     assert(world->is_calm);
     if (world_has_stopped(world)) {
@@ -154,7 +154,7 @@ static void ask_finally(struct ending *ending, int round)
 
 static bool may_go_on(const struct world *world, int round)
 {
-    bool has_requests = world->level->finally.type != NULL && round < LAST_ROUND_AT_REST;
+    bool has_requests = world->level->finally.type != nullptr && round < LAST_ROUND_AT_REST;
 
     return (has_requests || !world_is_at_rest(world)) && world->observations.count < OBSERVATIONS_MAX / 4;
 }

@@ -44,7 +44,7 @@ static struct window watch(struct world *world)
     int64_t until_ms = world->clock_ms + world->level->calm_ms;
     uint32_t before = world->messages;
     size_t seen = world->observations.count;
-    struct window window = {0};
+    struct window window = {};
 
     for (int left = WINDOW_STEPS; left > 0 && advance(world, until_ms); left--) {
         for (; seen < world->observations.count; seen++) {
@@ -133,7 +133,7 @@ static void measure_client(struct world *world, struct harness *harness, struct 
 void costs_measure(struct harness *harness, struct costs *costs)
 {
     const struct exercise_level *level = &harness->exercise->levels[exercise_first_full(harness->exercise)];
-    struct world world = {0};
+    struct world world = {};
 
     *costs = (struct costs){.nodes = level->sizes[level->size_count - 1]};
     begin(&world, harness, costs->nodes);

@@ -19,7 +19,7 @@ static int fit(const struct move *offer, const struct move *planned)
 /* The calm ending's requests are no offers. A run that needs no calm ending keeps them as ordinary steps. */
 static bool replay_finally(struct world *world, const struct move *planned)
 {
-    bool is_possible = world->level->finally.type != NULL && planned->node < world->trace.size &&
+    bool is_possible = world->level->finally.type != nullptr && planned->node < world->trace.size &&
                        planned->peer < world->trace.size && world_is_reachable(world, planned->node) &&
                        planned->crash_point == 0 && !world_has_stopped(world);
 
@@ -63,7 +63,7 @@ static bool replay_lull(struct world *world, const struct move *planned)
 
 bool replay_move(struct world *world, const struct move *planned)
 {
-    const struct move *best = NULL;
+    const struct move *best = nullptr;
     int best_fit = 1;
 
     if (planned->kind == MOVE_FINALLY) {
@@ -85,7 +85,7 @@ bool replay_move(struct world *world, const struct move *planned)
             best_fit = fit(offer, planned);
         }
     }
-    if (best == NULL) {
+    if (best == nullptr) {
         return false;
     }
     struct move move = *best;

@@ -18,7 +18,7 @@ uint64_t step_kind(const struct move *move, const struct reaction *reaction)
 {
     uint64_t kind = hash_add(move->name, move->kind);
 
-    for (size_t i = 0; reaction != NULL && i < reaction->count; i++) {
+    for (size_t i = 0; reaction != nullptr && i < reaction->count; i++) {
         const struct node_action *action = &reaction->actions[i];
         if (action->kind == NODE_SENDS || action->kind == NODE_OUTPUTS) {
             kind = add_without_digits(hash_add(kind, action->kind), action->body);

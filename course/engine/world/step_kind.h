@@ -6,7 +6,7 @@
 #include "course/engine/program/reaction.h"
 #include "course/engine/world/trace.h"
 
-/* A hash that is not 0. It does not depend on the node. `reaction` is NULL if the node is down. */
+/* A hash that is not 0. It does not depend on the node. `reaction` is nullptr if the node is down. */
 uint64_t step_kind(const struct move *move, const struct reaction *reaction);
 
 #endif

@@ -69,7 +69,7 @@ void trace_remove(struct trace *trace, size_t at, size_t count)
 void trace_free(struct trace *trace)
 {
     free(trace->moves);
-    *trace = (struct trace){0};
+    *trace = (struct trace){};
 }
 
 /* ---- as text ---- */
@@ -147,7 +147,7 @@ static uint64_t take_hash(struct text *line, bool *is_valid)
 
 static bool read_move(struct trace *trace, struct text line)
 {
-    struct move move = {0};
+    struct move move = {};
     bool is_valid = true;
 
     move.kind = take_number(&line, MOVE_KINDS, &is_valid);

@@ -88,7 +88,7 @@ const struct packet *world_find_packet(const struct world *world, uint32_t numbe
 {
     size_t at = index_of(world, number);
 
-    return at < world->packet_count && world->packets[at].number == number ? &world->packets[at] : NULL;
+    return at < world->packet_count && world->packets[at].number == number ? &world->packets[at] : nullptr;
 }
 
 static void remove_packet(struct world *world, size_t at)
@@ -113,7 +113,7 @@ static void drop_packet(struct world *world, size_t at)
 
 void world_lose(struct world *world, uint32_t number)
 {
-    assert(world_find_packet(world, number) != NULL);
+    assert(world_find_packet(world, number) != nullptr);
     drop_packet(world, index_of(world, number));
 }
 
@@ -130,7 +130,7 @@ void world_duplicate(struct world *world, uint32_t number)
 {
     const struct packet *packet = world_find_packet(world, number);
 
-    assert(packet != NULL);
+    assert(packet != nullptr);
     add_packet(world, *packet);
 }
 
@@ -205,16 +205,16 @@ static bool is_well_formed(struct world *world, int node, const struct node_acti
     const struct exercise *exercise = world->harness->exercise;
     const struct exercise_output *form = exercise_find_output(exercise, action->name);
 
-    if (action->name == NULL) {
+    if (action->name == nullptr) {
         fail(world, FAULT_NO_TYPE, node, action);
         return false;
     }
-    if (form == NULL && exercise->output_count > 0) {
+    if (form == nullptr && exercise->output_count > 0) {
         fail(world, FAULT_UNKNOWN_OUTPUT, node, action);
         return false;
     }
-    for (int i = 0; form != NULL && i < form->field_count; i++) {
-        if (body_member(symbol_text(action->body), form->fields[i]).bytes == NULL) {
+    for (int i = 0; form != nullptr && i < form->field_count; i++) {
+        if (body_member(symbol_text(action->body), form->fields[i]).bytes == nullptr) {
             fail(world, FAULT_MISSING_FIELD, node, action);
             world->fault.field = form->fields[i];
             return false;
@@ -280,12 +280,12 @@ static void crash(struct world *world, int index)
 
     assert(node->is_up);
     node->is_up = false;
-    node->memory = (struct node_memory){0};
+    node->memory = (struct node_memory){};
     node->timer_count = 0;
     memset(node->script_at, 0, sizeof node->script_at);
     world->had_faults = true;
     world->crashes++;
-    observe(world, OBSERVED_CRASH, index, NULL, NULL);
+    observe(world, OBSERVED_CRASH, index, nullptr, nullptr);
     host_crash(&world->harness->host, index);
 }
 
@@ -301,13 +301,13 @@ static void cut_off(struct world *world, int node)
 {
     world->cut_off |= BIT_OF(node);
     world->had_faults = true;
-    observe(world, OBSERVED_CUT_OFF, node, NULL, NULL);
+    observe(world, OBSERVED_CUT_OFF, node, nullptr, nullptr);
 }
 
 static void reconnect(struct world *world, int node)
 {
     world->cut_off &= ~BIT_OF(node);
-    observe(world, OBSERVED_RECONNECT, node, NULL, NULL);
+    observe(world, OBSERVED_RECONNECT, node, nullptr, nullptr);
 }
 
 static void drop_across_partition(struct world *world)
@@ -349,7 +349,7 @@ static void react(struct world *world, const struct move *move, struct node_even
     unsigned visible = 0;
 
     if (reaction->count > ACTIONS_MAX) {
-        fail(world, FAULT_ACTIONS, move->node, NULL);
+        fail(world, FAULT_ACTIONS, move->node, nullptr);
     }
     for (size_t i = 0; i < reaction->count && world->fault.kind == FAULT_NONE; i++) {
         if (move->crash_point > 0 && visible == move->crash_point) {
@@ -366,7 +366,7 @@ static void react(struct world *world, const struct move *move, struct node_even
 
 static const struct symbol *given_of(const struct world *world, int node)
 {
-    return world->level->given_count > 0 ? world->level->givens[world->trace.givens[node]] : NULL;
+    return world->level->given_count > 0 ? world->level->givens[world->trace.givens[node]] : nullptr;
 }
 
 static void add_disk(struct buffer *out, const struct world_node *node)
@@ -396,7 +396,7 @@ struct node_event world_start_event(struct world *world, int node)
         json_add_string(out, i == 0 ? "\"nodes\":[" : ",", text_of(node_name(i)));
     }
     json_add_value(out, "],\"restarted\":", text_of(world->nodes[node].has_started ? "true" : "false"));
-    json_add_value(out, ",\"given\":", given != NULL ? symbol_text(given) : text_of("{}"));
+    json_add_value(out, ",\"given\":", given != nullptr ? symbol_text(given) : text_of("{}"));
     buffer_add_string(out, ",\"disk\":");
     add_disk(out, &world->nodes[node]);
     return world_stamp(world, node, (struct node_event){ON_START, .content = symbol_of(buffer_text(out))});
@@ -410,15 +410,15 @@ static struct node_event event_of(struct world *world, const struct move *move)
     switch (move->kind) {
     case MOVE_DELIVER: {
         const struct packet *packet = world_find_packet(world, move->message);
-        assert(packet != NULL && packet->to == move->node);
-        struct node_event event = {ON_MESSAGE, packet->from, node->is_up ? packet->body : NULL};
+        assert(packet != nullptr && packet->to == move->node);
+        struct node_event event = {ON_MESSAGE, packet->from, node->is_up ? packet->body : nullptr};
         return world_stamp_message(world, packet, event);
     }
     case MOVE_TIMER:
         return world_timer_event(world, move->node, move->name);
     case MOVE_REQUEST:
     case MOVE_FINALLY: {
-        assert(node->is_up && world_request_form(world, move)->type != NULL);
+        assert(node->is_up && world_request_form(world, move)->type != nullptr);
         const struct symbol *body =
             world_make_request(world, world_request_form(world, move), move->node, move->peer);
         return world_stamp(world, move->node, (struct node_event){ON_REQUEST, .content = body});
@@ -427,26 +427,27 @@ static struct node_event event_of(struct world *world, const struct move *move)
         assert(!node->is_up);
         return world_start_event(world, move->node);
     default:
-        return (struct node_event){0};
+        return (struct node_event){};
     }
 }
 
 bool world_is_possible(const struct world *world, struct move move)
 {
     const struct world_node *node = &world->nodes[move.node];
-    const struct packet *packet = move.kind == MOVE_DELIVER ? world_find_packet(world, move.message) : NULL;
+    const struct packet *packet =
+        move.kind == MOVE_DELIVER ? world_find_packet(world, move.message) : nullptr;
 
     if (world_has_stopped(world)) {
         return false;
     }
     switch (move.kind) {
     case MOVE_DELIVER:
-        return packet != NULL && packet->to == move.node;
+        return packet != nullptr && packet->to == move.node;
     case MOVE_TIMER:
         return world_find_timer(node, move.name) >= 0;
     case MOVE_REQUEST:
     case MOVE_FINALLY:
-        return node->is_up && world_request_form(world, &move)->type != NULL;
+        return node->is_up && world_request_form(world, &move)->type != nullptr;
     case MOVE_CRASH:
     case MOVE_CUT_OFF:
     case MOVE_TICKS:
@@ -469,14 +470,14 @@ const struct reaction *world_foresee(struct world *world, struct move move)
     struct node_event event = event_of(world, &move);
 
     assert(world->harness->host.mode != HOST_APART);
-    return event.content != NULL ? harness_react(world->harness, move.node, &memory, event) : NULL;
+    return event.content != nullptr ? harness_react(world->harness, move.node, &memory, event) : nullptr;
 }
 
 bool world_prepare(struct world *world, struct move move)
 {
     struct node_event event = event_of(world, &move);
 
-    return event.content == NULL ||
+    return event.content == nullptr ||
            host_prepare(&world->harness->host, move.node, world->nodes[move.node].memory.state, event);
 }
 
@@ -527,7 +528,7 @@ static void request(struct world *world, const struct move *move, const struct s
 /* The oldest message that is under way to the node, or else from it. Without one, its number is 0. */
 static struct packet find_awaited(const struct world *world, int node)
 {
-    struct packet own = {0};
+    struct packet own = {};
 
     for (const struct packet *packet = world->packets; packet < world->packets + world->packet_count;
          packet++) {
@@ -543,7 +544,7 @@ static struct packet find_awaited(const struct world *world, int node)
 
 static void begin_step(struct world *world)
 {
-    world->reaction = NULL;
+    world->reaction = nullptr;
     world->was_tick = false;
     world->harness->work++;
 }
@@ -564,8 +565,8 @@ static void perform(struct world *world, const struct move *move)
         request(world, move, event.content);
     } else if (move->kind == MOVE_START) {
         world->nodes[move->node].is_up = world->nodes[move->node].has_started = true;
-        observe(world, OBSERVED_START, move->node, NULL, given_of(world, move->node));
-        content = world->keeps_journal ? disk_of(world, move->node) : NULL;
+        observe(world, OBSERVED_START, move->node, nullptr, given_of(world, move->node));
+        content = world->keeps_journal ? disk_of(world, move->node) : nullptr;
     } else if (move->kind == MOVE_CRASH) {
         crash(world, move->node);
     } else if (move->kind == MOVE_STOP) {
@@ -587,7 +588,7 @@ static void perform(struct world *world, const struct move *move)
     if (move->kind == MOVE_CUT_OFF) {
         drop_across_partition(world);
     }
-    if (event.content != NULL) {
+    if (event.content != nullptr) {
         react(world, move, event);
     }
     if (world->observations.count > observed) {
@@ -692,11 +693,11 @@ static void reset(struct world *world)
     world->lull_events = 0;
     world->clock_ms = world->true_shift_ms = 0;
     world->longest_timer_ms = world->backoffs = world->crashes = 0;
-    world->short_timer = NULL;
+    world->short_timer = nullptr;
     world->has_used_chance = false;
     world->stopped = world->cut_off = 0;
     world->requests = world->packets_sent = world->packets_at_request = world->messages = 0;
-    world->fault = (struct node_fault){0};
+    world->fault = (struct node_fault){};
     memset(world->scripts_begun, 0, sizeof world->scripts_begun);
     for (int node = 0; node < NODES_MAX; node++) {
         memset(&world->nodes[node], 0, offsetof(struct world_node, timers));
@@ -736,7 +737,7 @@ void world_begin(struct world *world, struct harness *harness, const struct trac
     buffer_clear(&world->scratch);
     json_add_string(&world->scratch, "{\"name\":", text_of(world->level->key));
     buffer_add_char(&world->scratch, '}');
-    observe(world, OBSERVED_LEVEL, -1, NULL, symbol_of(buffer_text(&world->scratch)));
+    observe(world, OBSERVED_LEVEL, -1, nullptr, symbol_of(buffer_text(&world->scratch)));
     for (int node = 0; node < settings->size && !world_has_stopped(world); node++) {
         perform(world, &(struct move){MOVE_START, (int8_t)node, .label = (uint32_t)node + 1});
     }

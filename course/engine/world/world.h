@@ -130,7 +130,7 @@ struct world {
     int64_t true_shift_ms; /* from that clock to the true time */
     int longest_timer_ms;
     int backoffs;                          /* how often a time-out has led to the longest timer so far */
-    const struct node_action *short_timer; /* the shortest whose time may be meant in seconds, or NULL */
+    const struct node_action *short_timer; /* the shortest whose time may be meant in seconds, or nullptr */
     bool has_used_chance;                  /* a node has read its clock, or drawn a random number */
     int crashes;
     unsigned stopped, cut_off; /* the sets of nodes after MOVE_STOP and MOVE_CUT_OFF */
@@ -142,7 +142,7 @@ struct world {
     uint32_t packets_sent;
     uint32_t packets_at_request;     /* packets_sent after the last step that the checker sees */
     uint32_t messages;               /* sent to another node */
-    const struct reaction *reaction; /* to the last step; NULL if no node reacted */
+    const struct reaction *reaction; /* to the last step; nullptr if no node reacted */
     bool was_tick;                   /* the last step was a MOVE_TIMER, and a tick */
     int ticks_fired;                 /* by the last MOVE_TICKS */
     struct node_fault fault;
@@ -174,7 +174,7 @@ void world_take(struct world *world, struct move move);
 /* True if world_take may take the step. */
 bool world_is_possible(const struct world *world, struct move move);
 
-/* Returns the node's reaction to such a step, without taking it; NULL if no node reacts. */
+/* Returns the node's reaction to such a step, without taking it; nullptr if no node reacts. */
 const struct reaction *world_foresee(struct world *world, struct move move);
 
 /* Returns true if the node's reaction is known. Otherwise it queues the question, which host_flush sends with
@@ -210,7 +210,7 @@ bool world_client_is_ready(const struct world *world, int client, int node);
 /* Gives a node any request, a JSON object. No script moves on, and the trace does not record it. */
 void world_request(struct world *world, int node, const struct symbol *body);
 
-/* NULL if it is not in the network. */
+/* nullptr if it is not in the network. */
 const struct packet *world_find_packet(const struct world *world, uint32_t number);
 
 /* These take the number of a packet in the network. The copy gets the next number. */
@@ -246,7 +246,8 @@ unsigned world_broken_safety(struct world *world);
  * waits for it anyway, or a node would keep the level's guarantees of safety by answering late. */
 bool world_owes_skipped_progress(struct world *world);
 
-/* If all timers of the run were so short that their times may be meant in seconds, one of them; else NULL. */
+/* If all timers of the run were so short that their times may be meant in seconds, one of them; else nullptr.
+ */
 const struct node_action *world_find_seconds(const struct world *world);
 
 void world_free(struct world *world);

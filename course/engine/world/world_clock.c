@@ -154,8 +154,8 @@ bool world_set_timer(struct world *world, const struct move *move, const struct 
         world->longest_timer_ms = action->high_ms;
         world->backoffs += move->kind == MOVE_TIMER;
     }
-    if (action->written_ms != NULL &&
-        (world->short_timer == NULL || action->high_ms < world->short_timer->high_ms)) {
+    if (action->written_ms != nullptr &&
+        (world->short_timer == nullptr || action->high_ms < world->short_timer->high_ms)) {
         world->short_timer = action;
     }
     return true;

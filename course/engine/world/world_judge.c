@@ -19,7 +19,7 @@ static bool has_end(const struct world *world)
  * elsewhere it would make equal runs differ. */
 static const struct symbol *end_of(const struct world *world)
 {
-    struct buffer body = {0};
+    struct buffer body = {};
 
     buffer_add_format(&body, "{\"troubled\":%s", world->had_faults ? "true" : "false");
     if (world->level->within_ms > 0 && world->settled > 0) {
@@ -119,7 +119,7 @@ bool world_owes_skipped_progress(struct world *world)
 
 const struct node_action *world_find_seconds(const struct world *world)
 {
-    return world->longest_timer_ms < SECONDS_LIKELY_BELOW ? world->short_timer : NULL;
+    return world->longest_timer_ms < SECONDS_LIKELY_BELOW ? world->short_timer : nullptr;
 }
 
 static const char *word_forbidden(const struct symbol *what)
@@ -147,13 +147,13 @@ static const char *word_forbidden(const struct symbol *what)
 
 static void word_report(struct buffer *out, const struct node_action *action)
 {
-    if (action->target != NULL && action->target->length > 0) {
+    if (action->target != nullptr && action->target->length > 0) {
         buffer_add_format(out, "%s: ", action->target->string);
     }
     if (action->kind == NODE_FORBIDDEN) {
         buffer_add_string(out, word_forbidden(action->name));
     } else {
-        const struct symbol *portuguese = action->portuguese != NULL ? action->portuguese : action->name;
+        const struct symbol *portuguese = action->portuguese != nullptr ? action->portuguese : action->name;
         buffer_add_string(out, wording_choose((struct wording){action->name->string, portuguese->string}));
     }
 }
@@ -210,7 +210,7 @@ static void word_fault(struct buffer *out, const struct world *world)
 /* Reasons contain the student's texts. */
 static struct wording make_printable(struct text why)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     body_show_text(&shown, why, TEXT_COLUMNS);
     const char *string = symbol_take(&shown)->string;
@@ -220,7 +220,7 @@ static struct wording make_printable(struct text why)
 void world_explain(struct world *world, struct ruling *ruling)
 {
     struct observations observations = observations_of(world);
-    struct buffer why = {0};
+    struct buffer why = {};
 
     checker_explain(&world->harness->checker, &observations, ruling);
     ruling->broken = keep_relevant(world, ruling->broken) & world->level->demanded;

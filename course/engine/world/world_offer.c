@@ -14,7 +14,7 @@ static void offer(struct world *world, struct move move)
 static void offer_deliveries(struct world *world)
 {
     const struct exercise_level *level = world->level;
-    unsigned busy[NODES_MAX] = {0}; /* for each sender, the receivers that have an older message from it */
+    unsigned busy[NODES_MAX] = {}; /* for each sender, the receivers that have an older message from it */
 
     for (const struct packet *packet = world->packets; packet < world->packets + world->packet_count;
          packet++) {
@@ -36,7 +36,7 @@ static bool has_open_script(const struct world *world, bool must_await)
     for (int node = 0; node < world->trace.size; node++) {
         for (int client = 0; client < world->level->client_count; client++) {
             int at = world->nodes[node].script_at[client];
-            if (at > 0 && (!must_await || world->level->clients[client].script[at].awaited != NULL)) {
+            if (at > 0 && (!must_await || world->level->clients[client].script[at].awaited != nullptr)) {
                 return true;
             }
         }
@@ -87,7 +87,7 @@ bool world_client_is_ready(const struct world *world, int client, int node)
     const struct exercise_client *settings = &world->level->clients[client];
     int at = world->nodes[node].script_at[client];
 
-    if (!world_is_reachable(world, node) || settings->script[at].request.type == NULL) {
+    if (!world_is_reachable(world, node) || settings->script[at].request.type == nullptr) {
         return false;
     }
     bool is_its_node = settings->node == ANY_NODE || settings->node == node;

@@ -61,7 +61,7 @@ struct bundle_file *bundle_add(struct bundle *bundle, const char *path, struct t
     struct bundle_file *file = memory_add(bundle->files, bundle->count, bundle->capacity);
 
     *file = (struct bundle_file){.path = utf8_from(text_of(path))};
-    if (bytes.bytes != NULL) {
+    if (bytes.bytes != nullptr) {
         file->bytes = (struct text){memory_copy_text(bytes.bytes, bytes.length), bytes.length};
     }
     return file;
@@ -92,7 +92,7 @@ static struct text read_entry(struct archive *archive, size_t most, struct buffe
         }
         bytes->length += (size_t)length;
     }
-    return text_of(NULL);
+    return text_of(nullptr);
 }
 
 /* libarchive has the same error code for a damaged archive and for a method that it lacks. */
@@ -100,7 +100,7 @@ static bool lacks_method(struct archive *archive)
 {
     const char *message = archive_error_string(archive);
 
-    return message != NULL && path_matches(message, "*support* *passphrase* *encrypt*");
+    return message != nullptr && path_matches(message, "*support* *passphrase* *encrypt*");
 }
 
 static struct archive *new_reader(const char *path)
@@ -130,7 +130,7 @@ static void name_entry(char path[PATH_MAX], struct archive *archive, const char 
     } else {
         path_format(path, "%s/%s", outer, name);
     }
-    for (char *backslash; (backslash = strchr(path, '\\')) != NULL;) {
+    for (char *backslash; (backslash = strchr(path, '\\')) != nullptr;) {
         *backslash = '/';
     }
 }
@@ -142,7 +142,7 @@ static bool unpack(struct bundle *bundle, const struct bundle_file *file, unsign
 {
     struct archive *archive = new_reader(file->path);
     struct archive_entry *entry;
-    struct buffer bytes = {0};
+    struct buffer bytes = {};
     char path[PATH_MAX];
     int status = archive_read_open_memory(archive, file->bytes.bytes, file->bytes.length);
 
@@ -153,15 +153,15 @@ static bool unpack(struct bundle *bundle, const struct bundle_file *file, unsign
             break;
         }
         const char *name = archive_entry_pathname(entry);
-        if (name == NULL || is_hidden(name) || archive_entry_filetype(entry) == AE_IFDIR) {
+        if (name == nullptr || is_hidden(name) || archive_entry_filetype(entry) == AE_IFDIR) {
             continue;
         }
         name_entry(path, archive, file->path, name);
         struct bundle_file inner = {.path = path, .origin = file->origin};
         if (archive_entry_filetype(entry) == AE_IFREG) {
             inner.bytes = read_entry(archive, size_limit_for(bundle, path), &bytes);
-            inner.is_unsupported = inner.bytes.bytes == NULL && lacks_method(archive);
-            if (inner.bytes.bytes == NULL && archive_errno(archive) != 0) {
+            inner.is_unsupported = inner.bytes.bytes == nullptr && lacks_method(archive);
+            if (inner.bytes.bytes == nullptr && archive_errno(archive) != 0) {
                 bundle->is_damaged = true;
             }
             bundle->bytes_read += bytes.length;
@@ -179,7 +179,7 @@ static bool unpack(struct bundle *bundle, const struct bundle_file *file, unsign
 static void add_or_unpack(struct bundle *bundle, const struct bundle_file *file, unsigned depth)
 {
     size_t before = bundle->count;
-    bool is_binary = file->bytes.length > 0 && memchr(file->bytes.bytes, '\0', file->bytes.length) != NULL;
+    bool is_binary = file->bytes.length > 0 && memchr(file->bytes.bytes, '\0', file->bytes.length) != nullptr;
     bool is_unsupported = file->is_unsupported || (depth > 0 && path_matches(file->path, UNKNOWN_ARCHIVES));
 
     /* Any binary file may be an archive: students rename archives to get them past an upload form. */
@@ -188,7 +188,8 @@ static void add_or_unpack(struct bundle *bundle, const struct bundle_file *file,
     }
     if (bundle->count == before || is_unsupported) {
         bool is_unread = is_unsupported || (depth > 0 && path_is_archive(file->path));
-        struct bundle_file *added = bundle_add(bundle, file->path, is_unread ? text_of(NULL) : file->bytes);
+        struct bundle_file *added =
+            bundle_add(bundle, file->path, is_unread ? text_of(nullptr) : file->bytes);
         added->origin = memory_copy_text(file->origin, strlen(file->origin));
         added->executable = file->executable;
         added->is_unsupported = is_unsupported;
@@ -207,7 +208,7 @@ static void read_from_disk(struct bundle *bundle, const FTSENT *entry, const cha
                                .executable = (entry->fts_statp->st_mode & S_IXUSR) != 0,
                                .is_unsupported = entry->fts_info == FTS_DNR};
     size_t size = (size_t)entry->fts_statp->st_size;
-    struct buffer bytes = {0};
+    struct buffer bytes = {};
 
     if (entry->fts_info == FTS_F && size <= size_limit_for(bundle, path)) {
         file.is_unsupported = file_read(file.origin, size, &bytes) != 0;
@@ -223,12 +224,12 @@ static void read_from_disk(struct bundle *bundle, const FTSENT *entry, const cha
 
 void bundle_read(struct bundle *bundle, const char *origin, const char *path, unsigned depth)
 {
-    FTS *tree = fts_open((char *[]){(char *)origin, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, compare_entries);
+    FTS *tree = fts_open((char *[]){(char *)origin, nullptr}, FTS_PHYSICAL | FTS_NOCHDIR, compare_entries);
 
-    if (tree == NULL) {
+    if (tree == nullptr) {
         return;
     }
-    for (FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+    for (FTSENT *entry; (entry = fts_read(tree)) != nullptr;) {
         bool is_folder = entry->fts_info == FTS_D || entry->fts_info == FTS_DP;
         if (entry->fts_level > 0 && is_hidden(entry->fts_name)) {
             fts_set(tree, entry, FTS_SKIP);
@@ -259,7 +260,7 @@ int bundle_write_zip(const struct bundle *bundle, const char *prefix, const char
 {
     /* Date the files two days back. A zip file stores local times, and make warns if a time lies in the
      * future. */
-    time_t modified = time(NULL) - 2 * 24 * 3600;
+    time_t modified = time(nullptr) - 2 * 24 * 3600;
     struct archive *archive = archive_write_new();
     bool is_written = archive_write_set_format_zip(archive) == ARCHIVE_OK &&
                       archive_write_open_filename(archive, zip) == ARCHIVE_OK;
@@ -291,5 +292,5 @@ void bundle_free(struct bundle *bundle)
         free(bundle->files[i].origin);
     }
     free(bundle->files);
-    *bundle = (struct bundle){0};
+    *bundle = (struct bundle){};
 }

@@ -10,8 +10,8 @@
 
 struct bundle_file {
     char *path;        /* inside the bundle, in UTF-8; an unpacked archive counts as a folder */
-    struct text bytes; /* owned, followed by a NUL; `bytes.bytes` is NULL if the file was not read */
-    char *origin;      /* the path on disk of this file, or of its outermost archive; NULL for none */
+    struct text bytes; /* owned, followed by a NUL; `bytes.bytes` is nullptr if the file was not read */
+    char *origin;      /* the path on disk of this file, or of its outermost archive; nullptr for none */
     bool executable;
     bool is_unsupported; /* not read because of this machine: an unknown format, a password, no permission */
 };

@@ -10,10 +10,11 @@ bool confined_solution_has_language(const struct sandbox *sandbox, enum language
 {
     bool has_all = language != LANGUAGE_UNKNOWN;
 
-    for (const char *const *program = language_programs(language); has_all && *program != NULL; program++) {
+    for (const char *const *program = language_programs(language); has_all && *program != nullptr;
+         program++) {
         struct subprocess search = {LIST_OF("sh", "-c", "command -v \"$0\"", *program),
                                     .output = STREAM_DISCARDED, .errors = STREAM_DISCARDED};
-        has_all = sandbox_run(sandbox, (struct sandbox_access){0}, search) == 0;
+        has_all = sandbox_run(sandbox, (struct sandbox_access){}, search) == 0;
     }
     return has_all;
 }
@@ -21,7 +22,7 @@ bool confined_solution_has_language(const struct sandbox *sandbox, enum language
 /* The Java library is compiled outside the sandbox, and must be compiled for the Java inside. */
 static void prefer_programs_of_sandbox(void)
 {
-    struct buffer search_path = {0};
+    struct buffer search_path = {};
 
     buffer_add_format(&search_path, SANDBOX_PATH ":%s", config_text("PATH", "/bin"));
     setenv("PATH", buffer_string(&search_path), 1);
@@ -42,8 +43,8 @@ static void forbid_writing(struct solution *solution, const struct arguments *fo
 bool confined_solution_build(struct solution *solution, const struct sandbox *sandbox, const char *libraries,
                              struct solution_options options, struct fatal_error *fatal_error)
 {
-    struct arguments for_compiler = {0};
-    struct arguments for_node = {0};
+    struct arguments for_compiler = {};
+    struct arguments for_node = {};
 
     if (!sandbox->is_off || sandbox->as_other_user) {
         prefer_programs_of_sandbox();

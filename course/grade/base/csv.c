@@ -12,17 +12,17 @@
 /* True if a spreadsheet would run the cell as a formula. Some cells hold names that students chose. */
 static bool is_formula(const char *text)
 {
-    return text[0] != '\0' && strchr("=+-@", text[0]) != NULL && strcmp(text, "-") != 0;
+    return text[0] != '\0' && strchr("=+-@", text[0]) != nullptr && strcmp(text, "-") != 0;
 }
 
 cJSON *csv_add_row(cJSON *table)
 {
-    return document_add(table, NULL, cJSON_CreateArray());
+    return document_add(table, nullptr, cJSON_CreateArray());
 }
 
 void csv_add_cell(cJSON *row, const char *text)
 {
-    document_add(row, NULL, cJSON_CreateString(text));
+    document_add(row, nullptr, cJSON_CreateString(text));
 }
 
 /* ---- reading ---- */
@@ -46,7 +46,7 @@ static const char *parse_quoted(const char *at, struct buffer *text)
 static const char *parse_cell(const char *at, char separator, cJSON *row)
 {
     const char ends[] = {'\r', '\n', separator, '\0'};
-    struct buffer text = {0};
+    struct buffer text = {};
 
     at += strspn(at, " ");
     if (*at == '"') {
@@ -92,11 +92,11 @@ static bool is_title(const char *cell, const char *name)
 
 int csv_index_in(const cJSON *row, const char *column)
 {
-    for (struct text rest = text_of(column); row != NULL && rest.length > 0;) {
+    for (struct text rest = text_of(column); row != nullptr && rest.length > 0;) {
         char name[SPELLING_MAX];
         int index = 0;
         text_copy(name, sizeof name, text_take(&rest, '|'));
-        for (const cJSON *cell = row->child; cell != NULL; cell = cell->next, index++) {
+        for (const cJSON *cell = row->child; cell != nullptr; cell = cell->next, index++) {
             if (cJSON_IsString(cell) && is_title(cell->valuestring, name)) {
                 return index;
             }
@@ -119,7 +119,7 @@ const char *csv_cell_at(const cJSON *row, int index)
 {
     const char *text = cJSON_GetStringValue(cJSON_GetArrayItem(row, index));
 
-    return text != NULL ? text : "";
+    return text != nullptr ? text : "";
 }
 
 const char *csv_cell(const cJSON *table, const cJSON *row, const char *column)
@@ -134,7 +134,7 @@ double csv_number(const cJSON *table, const cJSON *row, const char *column)
 
     text_copy(text, sizeof text, text_trim(text_of(csv_cell(table, row, column))));
     char *comma = strchr(text, ',');
-    if (comma != NULL) {
+    if (comma != nullptr) {
         *comma = '.';
     }
     double number = strtod(text, &end);
@@ -159,7 +159,7 @@ void csv_set(cJSON *table, cJSON *row, const char *column, const char *text)
 
 static void write_cell(struct buffer *out, const char *text, bool always_quoted)
 {
-    if (!always_quoted && !is_formula(text) && strpbrk(text, ",;\"\r\n") == NULL) {
+    if (!always_quoted && !is_formula(text) && strpbrk(text, ",;\"\r\n") == nullptr) {
         buffer_add_string(out, text);
         return;
     }
@@ -176,12 +176,12 @@ static void write_cell(struct buffer *out, const char *text, bool always_quoted)
 int csv_write(const cJSON *table, const char *path, bool for_excel, struct error *error)
 {
     int columns = cJSON_GetArraySize(table->child);
-    struct buffer out = {0};
+    struct buffer out = {};
 
     if (for_excel) {
         buffer_add_string(&out, BYTE_ORDER_MARK);
     }
-    for (const cJSON *row = table->child; row != NULL; row = row->next) {
+    for (const cJSON *row = table->child; row != nullptr; row = row->next) {
         for (int i = 0; i < columns; i++) {
             bool is_row_name = i == 0 && row != table->child;
             write_cell(&out, csv_cell_at(row, i), is_row_name);

@@ -16,7 +16,7 @@ cJSON *csv_parse(const char *text, char separator);
 int csv_index_in(const cJSON *row, const char *column);
 int csv_column(const cJSON *table, const char *column);
 
-/* The row after the names of the columns; NULL for none. */
+/* The row after the names of the columns; nullptr for none. */
 cJSON *csv_first_row(const cJSON *table);
 
 /* Return "" for a cell that does not exist. */

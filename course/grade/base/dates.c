@@ -21,11 +21,11 @@ time_t date_parse(const char *text, bool day_first)
 
 time_t date_parse_format(const char *text, const char *format)
 {
-    struct tm time = {0};
+    struct tm time = {};
     char usual[DATE_TEXT_MAX];
     const char *end = strptime(text, format, &time);
 
-    if (end == NULL || *end != '\0') {
+    if (end == nullptr || *end != '\0') {
         return 0;
     }
     strftime(usual, sizeof usual, "%F %T", &time);

@@ -2,7 +2,6 @@
 #ifndef ORDEM_DATES_H
 #define ORDEM_DATES_H
 
-#include <stdbool.h>
 #include <time.h>
 
 #define DATE_TEXT_MAX 32

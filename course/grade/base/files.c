@@ -54,7 +54,7 @@ int path_write(const char *path, struct text bytes, struct error *error)
         return ERROR_FILE;
     }
     FILE *file = fopen(path, "w");
-    if (file == NULL) {
+    if (file == nullptr) {
         return check_write(errno, path, error);
     }
     int number = file_write(fileno(file), bytes);
@@ -66,7 +66,7 @@ int path_write(const char *path, struct text bytes, struct error *error)
 
 int path_write_inert(const char *path, struct text text, struct error *error)
 {
-    struct buffer inert = {0};
+    struct buffer inert = {};
 
     inert_add(&inert, text);
     int code = path_write(path, buffer_text(&inert), error);
@@ -76,7 +76,7 @@ int path_write_inert(const char *path, struct text text, struct error *error)
 
 int path_replace(const char *path, struct text text, mode_t mode, struct error *error)
 {
-    struct buffer inert = {0};
+    struct buffer inert = {};
 
     inert_add(&inert, text);
     int number = file_replace(path, buffer_text(&inert), mode);

@@ -23,8 +23,8 @@ void inert_add(struct buffer *out, struct text text)
 
 bool inert_equal(const char *one, const char *other)
 {
-    struct buffer left = {0};
-    struct buffer right = {0};
+    struct buffer left = {};
+    struct buffer right = {};
 
     inert_add(&left, text_of(one));
     inert_add(&right, text_of(other));

@@ -1,10 +1,10 @@
-/* Reads the members of a JSON object, which may be NULL. */
+/* Reads the members of a JSON object, which may be nullptr. */
 #ifndef ORDEM_JSON_MEMBERS_H
 #define ORDEM_JSON_MEMBERS_H
 
 #include "common/json/document.h"
 
-/* NULL if the member is missing, or is no string. */
+/* nullptr if the member is missing, or is no string. */
 static inline const char *string_in(const cJSON *object, const char *name)
 {
     return cJSON_GetStringValue(cJSON_GetObjectItem(object, name));

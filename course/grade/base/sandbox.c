@@ -33,7 +33,7 @@ static void add_limits(const struct sandbox *sandbox, struct sandbox_access acce
 {
     /* The soft limit of time comes first, because its signal shows why the program ended. */
     unsigned long long seconds = at_most(RLIMIT_CPU, CPU_SECONDS + 1);
-    rlim_t file_bytes = access.writable != NULL ? FILE_BYTES : 0;
+    rlim_t file_bytes = access.writable != nullptr ? FILE_BYTES : 0;
 
     arguments_add(out, LIST_OF("prlimit", "--core=0", STRING_OF("--cpu=%llu:%llu", seconds - 1, seconds)));
     arguments_add(out, LIST_OF(STRING_OF("--as=%llu", at_most(RLIMIT_AS, MEMORY_BYTES))));
@@ -46,7 +46,7 @@ static void add_limits(const struct sandbox *sandbox, struct sandbox_access acce
 
 static void add_system_folders(const struct sandbox *sandbox, struct arguments *out)
 {
-    glob_t settings = {0};
+    glob_t settings = {};
 
     arguments_add(out, LIST_OF("--ro-bind", "/usr", "/usr", "--dev", "/dev"));
     arguments_add(out, LIST_OF("--symlink", "usr/bin", "/bin", "--symlink", "usr/lib", "/lib"));
@@ -54,7 +54,7 @@ static void add_system_folders(const struct sandbox *sandbox, struct arguments *
     if (sandbox->has_proc) {
         arguments_add(out, LIST_OF("--proc", "/proc"));
     }
-    glob("/etc/{alternatives,ld.so.cache,java*}", GLOB_BRACE, NULL, &settings);
+    glob("/etc/{alternatives,ld.so.cache,java*}", GLOB_BRACE, nullptr, &settings);
     for (size_t i = 0; i < settings.gl_pathc; i++) {
         arguments_add(out, LIST_OF("--ro-bind", settings.gl_pathv[i], settings.gl_pathv[i]));
     }
@@ -83,10 +83,10 @@ static void add_bubblewrap(const struct sandbox *sandbox, struct sandbox_access 
         arguments_add(out, LIST_OF("--as-pid-1"));
     }
     add_system_folders(sandbox, out);
-    for (const char *const *folder = access.readable; folder != NULL && *folder != NULL; folder++) {
+    for (const char *const *folder = access.readable; folder != nullptr && *folder != nullptr; folder++) {
         arguments_add(out, LIST_OF("--ro-bind", *folder, *folder));
     }
-    if (access.writable != NULL) {
+    if (access.writable != nullptr) {
         arguments_add(out, LIST_OF("--bind", access.writable, access.writable));
     }
     arguments_add(out, LIST_OF("--remount-ro", "/"));
@@ -105,7 +105,7 @@ void sandbox_add_prefix(const struct sandbox *sandbox, struct sandbox_access acc
 
 int sandbox_run(const struct sandbox *sandbox, struct sandbox_access access, struct subprocess program)
 {
-    struct arguments all = {0};
+    struct arguments all = {};
 
     sandbox_add_prefix(sandbox, access, &all);
     arguments_add(&all, program.arguments);
@@ -120,7 +120,7 @@ static void add_toolchain(struct sandbox *sandbox, const char *file)
 {
     char folder[PATH_MAX];
 
-    if (realpath(file, folder) != NULL && path_is_below(folder, "/opt")) {
+    if (realpath(file, folder) != nullptr && path_is_below(folder, "/opt")) {
         *strchrnul(folder + strlen("/opt/"), '/') = '\0';
         arguments_add(&sandbox->toolchains, LIST_OF(folder));
     }
@@ -130,9 +130,10 @@ static void add_toolchain(struct sandbox *sandbox, const char *file)
  * script there, so the compiler itself names one of its files. */
 static void find_toolchains(struct sandbox *sandbox)
 {
-    struct buffer answer = {0};
+    struct buffer answer = {};
 
-    for (const char *const *name = LIST_OF("cc", "java", "javac", "node", "python3"); *name != NULL; name++) {
+    for (const char *const *name = LIST_OF("cc", "java", "javac", "node", "python3"); *name != nullptr;
+         name++) {
         add_toolchain(sandbox, PATH_OF("/usr/local/bin/%s", *name));
     }
     if (subprocess_run(&(struct subprocess){LIST_OF("/usr/local/bin/cc", "-print-libgcc-file-name"),
@@ -157,7 +158,7 @@ static bool is_shown(const struct sandbox *sandbox, const char *path)
 
 static bool is_hidden_already(const char *const *secrets, const char *const *secret)
 {
-    for (const char *const *other = secrets; *other != NULL; other++) {
+    for (const char *const *other = secrets; *other != nullptr; other++) {
         if (path_is_below(*secret, *other) || (other < secret && strcmp(*other, *secret) == 0)) {
             return true;
         }
@@ -173,16 +174,16 @@ int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secret
     *sandbox = (struct sandbox){.is_off = is_off, .has_proc = true};
     sandbox->as_other_user = is_off && geteuid() == 0 && subprocess_run(&as_other_user) == 0;
     find_toolchains(sandbox);
-    for (const char *const *secret = secrets; *secret != NULL; secret++) {
+    for (const char *const *secret = secrets; *secret != nullptr; secret++) {
         if (is_shown(sandbox, *secret) && !is_hidden_already(secrets, secret)) {
             arguments_add(&sandbox->hidden, LIST_OF(*secret));
         }
     }
-    if (sandbox_run(sandbox, (struct sandbox_access){0}, probe) == 0) {
+    if (sandbox_run(sandbox, (struct sandbox_access){}, probe) == 0) {
         return 0;
     }
     sandbox->has_proc = false;
-    if (sandbox_run(sandbox, (struct sandbox_access){0}, probe) == 0) {
+    if (sandbox_run(sandbox, (struct sandbox_access){}, probe) == 0) {
         return 0;
     }
     if (is_off) {
@@ -190,7 +191,7 @@ int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secret
             error, ERROR_PROCESS,
             "prlimit is missing (apt install util-linux), or this system does not let it set limits");
     }
-    if (config_text("ORDEM_IMAGE", NULL) != NULL) {
+    if (config_text("ORDEM_IMAGE", nullptr) != nullptr) {
         return error_set(
             error, ERROR_PROCESS,
             "no sandbox in this container: use docker compose run --rm grade. If that fails too, "

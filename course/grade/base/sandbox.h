@@ -22,8 +22,8 @@ struct sandbox {
 
 /* The folders that a program may use besides /usr. */
 struct sandbox_access {
-    const char *const *readable; /* folders; NULL for none */
-    const char *writable;        /* a folder; NULL if the program writes no file at all */
+    const char *const *readable; /* folders; nullptr for none */
+    const char *writable;        /* a folder; nullptr if the program writes no file at all */
 
     /* The program takes the place of bubblewrap's own first process, through which other processes in the
      * sandbox could reach its output. */

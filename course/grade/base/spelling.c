@@ -52,7 +52,7 @@ static bool is_digit(char c)
 
 struct spelling spelling_of(const char *name)
 {
-    struct spelling spelling = {0};
+    struct spelling spelling = {};
     size_t words = 0;
     size_t letters = 0;
     bool after_space = false;
@@ -130,9 +130,9 @@ static bool are_decorations(struct text words)
 bool spelling_is_decorated(const struct spelling *whole, const struct spelling *name)
 {
     size_t length = strlen(name->words);
-    const char *start = length > 0 ? strstr(whole->words, name->words) : NULL;
+    const char *start = length > 0 ? strstr(whole->words, name->words) : nullptr;
 
-    if (start == NULL) {
+    if (start == nullptr) {
         return false;
     }
     bool starts_word = start == whole->words || start[-1] == ' ';
@@ -151,7 +151,7 @@ bool spelling_resembles(const struct spelling *other, const struct spelling *nam
         struct text word = text_take(&rest, ' ');
         bool is_distinctive = word.length >= 3 && !text_is_one_of(word, COMMON_WORDS);
         if (is_distinctive &&
-            memmem(other->letters, strlen(other->letters), word.bytes, word.length) != NULL) {
+            memmem(other->letters, strlen(other->letters), word.bytes, word.length) != nullptr) {
             return true;
         }
     }

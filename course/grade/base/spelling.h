@@ -2,8 +2,6 @@
 #ifndef ORDEM_SPELLING_H
 #define ORDEM_SPELLING_H
 
-#include <stdbool.h>
-
 #define SPELLING_MAX 256
 
 /* A name in lower case, without accents and punctuation. */

@@ -49,12 +49,12 @@ static void split_vpl_name(struct submission_names *names)
 
     text_copy(name, sizeof name, text_of(names->submission->name));
     char *login = strrchr(name, ' ');
-    if (login == NULL) {
+    if (login == nullptr) {
         return;
     }
     *login = '\0';
     char *number = strrchr(name, ' ');
-    if (number != NULL && number[strspn(number, " 0123456789")] == '\0') {
+    if (number != nullptr && number[strspn(number, " 0123456789")] == '\0') {
         *number = '\0';
         names->name = spelling_of(name);
         names->login = spelling_of(login + 1);
@@ -90,7 +90,7 @@ static bool fits_moodle_folder(const struct student_names *listed, const struct 
 {
     const char *folder = found->name.letters;
 
-    return strstr(folder, listed->name.letters) != NULL ||
+    return strstr(folder, listed->name.letters) != nullptr ||
            spelling_has_same_words(&listed->name, &found->name) ||
            path_matches(folder, "*participant *participante");
 }
@@ -118,8 +118,8 @@ static bool has_same_number(const struct student_names *listed, const struct sub
 static bool has_same_letters(const struct student_names *listed, const struct submission_names *found)
 {
     bool has_surname_first = found->submission->layout == LAYOUT_VPL ||
-                             strchr(listed->student->name, ',') != NULL ||
-                             strchr(found->submission->name, ',') != NULL;
+                             strchr(listed->student->name, ',') != nullptr ||
+                             strchr(found->submission->name, ',') != nullptr;
 
     return spelling_equal(&listed->name, &found->name) || has_same_number(listed, found) ||
            spelling_equal(&listed->login, &found->name) ||

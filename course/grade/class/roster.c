@@ -36,7 +36,7 @@ struct roster_row *roster_add(struct roster *roster, const struct student *stude
 void roster_free(struct roster *roster)
 {
     free(roster->rows);
-    *roster = (struct roster){0};
+    *roster = (struct roster){};
 }
 
 /* ---- matching ---- */
@@ -69,7 +69,7 @@ static enum sign sign_at(const struct matcher *matcher, size_t student, size_t s
 
 static bool is_open(const struct roster_row *row)
 {
-    return row->submission == NULL && row->problem[0] == '\0';
+    return row->submission == nullptr && row->problem[0] == '\0';
 }
 
 /* Returns the first free submission from `from` on that has this sign, or the number of submissions. */
@@ -83,8 +83,8 @@ static size_t find_submission(const struct matcher *matcher, size_t student, enu
     return matcher->submissions->count;
 }
 
-/* Returns another student that the submission matches, too, or NULL. A student who has a submission already
- * counts, too: this one may be a second attempt. */
+/* Returns another student that the submission matches, too, or nullptr. A student who has a submission
+ * already counts, too: this one may be a second attempt. */
 static const struct student *find_rival(const struct matcher *matcher, size_t student, size_t submission)
 {
     enum sign sign = sign_at(matcher, student, submission);
@@ -98,7 +98,7 @@ static const struct student *find_rival(const struct matcher *matcher, size_t st
             return other;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void match_student(const struct matcher *matcher, size_t student, enum sign sign)
@@ -116,7 +116,7 @@ static void match_student(const struct matcher *matcher, size_t student, enum si
         snprintf(row->problem, sizeof row->problem,
                  _("two submissions fit: \"%.200s\" and \"%.200s\". Remove or rename one"),
                  submissions->items[first].entry, submissions->items[second].entry);
-    } else if (rival != NULL) {
+    } else if (rival != nullptr) {
         snprintf(row->problem, sizeof row->problem,
                  _("\"%.200s\" also fits %.200s. Rename it, or use a list with numbers"),
                  submissions->items[first].entry, rival->name);
@@ -141,7 +141,7 @@ static void match_by(const struct matcher *matcher, enum sign sign)
     for (size_t r = 0; r < matcher->student_count; r++) {
         for (size_t s = 0; has_chosen[r] && s < matcher->submissions->count; s++) {
             if (matcher->uses[s] == USE_FREE && sign_at(matcher, r, s) == sign) {
-                matcher->uses[s] = matcher->students[r].submission != NULL ? USE_TAKEN : USE_DISPUTED;
+                matcher->uses[s] = matcher->students[r].submission != nullptr ? USE_TAKEN : USE_DISPUTED;
             }
         }
     }
@@ -150,7 +150,7 @@ static void match_by(const struct matcher *matcher, enum sign sign)
 
 /* ---- students without a submission ---- */
 
-/* Returns a submission without an owner that may be this student's, or NULL. */
+/* Returns a submission without an owner that may be this student's, or nullptr. */
 static const struct submission *find_resembling(const struct matcher *matcher, size_t student)
 {
     for (size_t s = 0; s < matcher->submissions->count; s++) {
@@ -158,10 +158,10 @@ static const struct submission *find_resembling(const struct matcher *matcher, s
             return &matcher->submissions->items[s];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns a submission that fits no student, or NULL. Whatever its name is, it may be this student's. Only
+/* Returns a submission that fits no student, or nullptr. Whatever its name is, it may be this student's. Only
  * Moodle's numbers show that it is not. */
 static const struct submission *find_unclaimed(const struct matcher *matcher, const struct student *student)
 {
@@ -172,18 +172,18 @@ static const struct submission *find_unclaimed(const struct matcher *matcher, co
             return submission;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static const struct roster_row *find_submitting_partner(const struct matcher *matcher, const char *group)
 {
     for (size_t r = 0; group[0] != '\0' && r < matcher->student_count; r++) {
         const struct roster_row *row = &matcher->students[r];
-        if (row->submission != NULL && strcmp(row->student.group, group) == 0) {
+        if (row->submission != nullptr && strcmp(row->student.group, group) == 0) {
             return row;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool fits_no_submission(const struct matcher *matcher)
@@ -204,7 +204,7 @@ static void check_absence(const struct matcher *matcher, size_t student)
     const struct roster_row *partner = find_submitting_partner(matcher, row->student.group);
     const struct submission *unclaimed = find_unclaimed(matcher, &row->student);
 
-    if (resembling != NULL) {
+    if (resembling != nullptr) {
         snprintf(row->problem, sizeof row->problem,
                  _("\"%.200s\" may be this student's. If it is, give it the student's name; if not, add its "
                    "author to the list"),
@@ -213,7 +213,7 @@ static void check_absence(const struct matcher *matcher, size_t student)
         snprintf(
             row->problem, sizeof row->problem, "%s",
             _("the worksheet has a time of submission, but no submission was found. Download both again"));
-    } else if (partner != NULL) {
+    } else if (partner != nullptr) {
         snprintf(
             row->problem, sizeof row->problem,
             _("\"%.200s\" may be the work of the whole group. If it is, name it \"%.200s\"; if not, take "
@@ -221,7 +221,7 @@ static void check_absence(const struct matcher *matcher, size_t student)
             partner->submission->entry, row->student.group);
     } else if (fits_no_submission(matcher)) {
         snprintf(row->problem, sizeof row->problem, "%s", _("no submission has a name from the list"));
-    } else if (unclaimed != NULL) {
+    } else if (unclaimed != nullptr) {
         snprintf(row->problem, sizeof row->problem,
                  _("\"%.200s\" fits no student, so it may be this one's. Give it its author's name, add its "
                    "author to the list, or remove it"),
@@ -245,7 +245,7 @@ static bool names_groups(const struct submissions *submissions)
 
 static void add_unlisted(struct roster *roster, const struct submission *submission)
 {
-    struct roster_row *row = roster_add(roster, &(struct student){0}, "");
+    struct roster_row *row = roster_add(roster, &(struct student){}, "");
 
     row->submission = submission;
     row->match = roster->has_list ? MATCH_UNLISTED : MATCH_EXACT;
@@ -255,7 +255,7 @@ static void add_unlisted(struct roster *roster, const struct submission *submiss
  * never go there, because Moodle would take it for a student's. */
 static void take_moodle_number(const struct roster *roster, struct roster_row *row)
 {
-    bool is_own_folder = row->submission != NULL && row->student.group[0] == '\0';
+    bool is_own_folder = row->submission != nullptr && row->student.group[0] == '\0';
 
     if (is_own_folder && !roster->has_worksheet && !roster->has_bare_groups && row->student.moodle_id == 0) {
         row->student.moodle_id = row->submission->moodle_id;
@@ -269,7 +269,7 @@ static const char *preferred_name(const struct roster_row *row)
 {
     const struct student *student = &row->student;
 
-    if (row->submission == NULL) {
+    if (row->submission == nullptr) {
         return student->name;
     }
     bool has_only_name = student->moodle_id == 0 && student->group[0] == '\0' && student->number[0] == '\0' &&
@@ -288,7 +288,7 @@ static void set_name(struct roster_row *row, const char *wanted)
     bool is_hidden = wanted[0] == '.' || wanted[0] == '\0';
 
     snprintf(copy, sizeof copy, "%s%.*s", is_hidden ? "_" : "", (int)name.length, name.bytes);
-    for (char *slash; (slash = strchr(copy, '/')) != NULL;) {
+    for (char *slash; (slash = strchr(copy, '/')) != nullptr;) {
         *slash = '-';
     }
     text_copy(row->name, sizeof row->name, text_of(copy));
@@ -296,7 +296,7 @@ static void set_name(struct roster_row *row, const char *wanted)
 
 static const char *entry_of(const struct roster_row *row)
 {
-    return row->submission != NULL ? row->submission->entry : "";
+    return row->submission != nullptr ? row->submission->entry : "";
 }
 
 static int compare_rows(const void *a, const void *b)
@@ -364,7 +364,7 @@ static void name_rows(struct roster *roster, bool sort)
 
 static void check_date(struct roster_row *row)
 {
-    if (row->submission != NULL && row->student.unread_date[0] != '\0') {
+    if (row->submission != nullptr && row->student.unread_date[0] != '\0') {
         snprintf(row->problem, sizeof row->problem,
                  _("the date \"%.200s\" cannot be read. Write it as 2026-12-01 23:59"),
                  row->student.unread_date);
@@ -404,7 +404,7 @@ void roster_match(struct roster *roster, const struct submissions *submissions, 
     roster->has_bare_groups = !roster->has_worksheet && names_groups(submissions);
     for (size_t r = 0; r < roster->count; r++) {
         struct roster_row *row = &roster->rows[r];
-        assert((row->submission == NULL) == (row->match == MATCH_NONE));
+        assert((row->submission == nullptr) == (row->match == MATCH_NONE));
         take_moodle_number(roster, row);
         if (needs_times) {
             check_date(row);
@@ -453,7 +453,7 @@ static bool is_selected(const struct roster *roster, const struct roster_row *ro
 {
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_row *other = &roster->rows[i];
-        bool is_partner = row->submission != NULL && other->submission == row->submission;
+        bool is_partner = row->submission != nullptr && other->submission == row->submission;
         if ((other == row || is_partner) && is_called(other, name, exactly)) {
             return true;
         }
@@ -463,7 +463,7 @@ static bool is_selected(const struct roster *roster, const struct roster_row *ro
 
 int roster_keep_only(struct roster *roster, const char *name, struct error *error)
 {
-    struct roster selected = {0};
+    struct roster selected = {};
     bool has_exact = false;
 
     for (size_t i = 0; i < roster->count; i++) {

@@ -23,7 +23,7 @@ enum match {
 struct roster_row {
     char name[ROW_NAME_MAX]; /* unique; names the row in grades.csv, and the folder in pages/ */
     struct student student;
-    const struct submission *submission; /* NULL for none */
+    const struct submission *submission; /* nullptr for none */
     enum match match;
     char problem[PROBLEM_MAX]; /* why the student cannot be graded; "" for none */
 

@@ -51,7 +51,8 @@ static int find_head(const cJSON *table)
 {
     int index = 0;
 
-    for (const cJSON *row = table->child; row != NULL && index < TITLE_ROWS_MAX; row = row->next, index++) {
+    for (const cJSON *row = table->child; row != nullptr && index < TITLE_ROWS_MAX;
+         row = row->next, index++) {
         bool is_narrower = cJSON_GetArraySize(row) == 1 && cJSON_GetArraySize(row->next) > 2;
         if (is_worksheet_head(row) || (csv_index_in(row, COLUMN_NAME) >= 0 && !is_narrower)) {
             return index;
@@ -63,7 +64,7 @@ static int find_head(const cJSON *table)
 /* A comma alone does not make a table: "Lima, Ana" is a name. */
 static bool has_columns(const cJSON *table, char separator)
 {
-    for (const cJSON *row = table->child; row != NULL; row = row->next) {
+    for (const cJSON *row = table->child; row != nullptr; row = row->next) {
         int cells = cJSON_GetArraySize(row);
         if (cells > 2 || (cells == 2 && separator != ',')) {
             return true;
@@ -71,7 +72,7 @@ static bool has_columns(const cJSON *table, char separator)
         for (int i = 0; cells == 2 && i < cells; i++) {
             const char *cell = csv_cell_at(row, i);
             bool is_number = cell[strspn(cell, DIGITS)] == '\0';
-            if (is_number || strchr(cell, '@') != NULL) {
+            if (is_number || strchr(cell, '@') != nullptr) {
                 return true;
             }
         }
@@ -105,9 +106,9 @@ static const char *guess_column(const cJSON *table, int index)
 {
     const char *kind = "";
 
-    for (const cJSON *row = table->child; row != NULL; row = row->next) {
+    for (const cJSON *row = table->child; row != nullptr; row = row->next) {
         const char *cell = csv_cell_at(row, index);
-        if (strchr(cell, '@') != NULL) {
+        if (strchr(cell, '@') != nullptr) {
             kind = "Email";
         } else if (cell[strspn(cell, DIGITS "./- ")] != '\0') {
             return "Name";
@@ -123,12 +124,13 @@ static bool starts_with_title(const cJSON *table)
     const cJSON *first = table->child;
     bool is_alone = csv_cell_at(first, 1)[0] == '\0';
 
-    if (first == NULL || first->next == NULL || !is_alone) {
+    if (first == nullptr || first->next == nullptr || !is_alone) {
         return false;
     }
     bool is_above_columns = csv_cell_at(first->next, 1)[0] != '\0';
     const char *text = csv_cell_at(first, 0);
-    return is_above_columns || text[0] == '\0' || (path_matches(text, TITLES) && strpbrk(text, " :") != NULL);
+    return is_above_columns || text[0] == '\0' ||
+           (path_matches(text, TITLES) && strpbrk(text, " :") != nullptr);
 }
 
 /* Returns false unless exactly one column has names. */
@@ -159,7 +161,7 @@ unsigned long worksheet_id(const cJSON *table, const cJSON *row)
 {
     const char *id = csv_cell(table, row, MOODLE_ID);
 
-    return strtoul(id + strcspn(id, DIGITS), NULL, 10);
+    return strtoul(id + strcspn(id, DIGITS), nullptr, 10);
 }
 
 static struct columns find_columns(const cJSON *table)
@@ -210,11 +212,11 @@ static time_t read_extension(const struct columns *columns, const cJSON *row, st
 
     for (size_t i = 0; i < COUNT_OF(starts); i++) {
         const char *start = strcasestr(csv_cell_at(row, columns->status), starts[i]);
-        if (start != NULL) {
+        if (start != nullptr) {
             start += strlen(starts[i]);
             start += strspn(start, ": ");
             const char *end = strstr(start, " - ");
-            size_t length = end != NULL ? (size_t)(end - start) : strlen(start);
+            size_t length = end != nullptr ? (size_t)(end - start) : strlen(start);
             return read_date(columns, (struct text){start, length}, student);
         }
     }
@@ -227,8 +229,8 @@ static time_t earliest_due(const cJSON *table, const struct columns *columns)
 {
     time_t earliest = 0;
 
-    for (const cJSON *row = csv_first_row(table); row != NULL; row = row->next) {
-        time_t due = read_date(columns, text_of(csv_cell_at(row, columns->due)), &(struct student){0});
+    for (const cJSON *row = csv_first_row(table); row != nullptr; row = row->next) {
+        time_t due = read_date(columns, text_of(csv_cell_at(row, columns->due)), &(struct student){});
         if (due != 0 && (earliest == 0 || due < earliest)) {
             earliest = due;
         }
@@ -252,7 +254,7 @@ static void read_times(const struct columns *columns, const cJSON *row, time_t c
 static void read_names(const struct columns *columns, const cJSON *row, struct student *student)
 {
     struct text email = text_of(csv_cell_at(row, columns->email));
-    struct buffer name = {0};
+    struct buffer name = {};
 
     buffer_add_format(&name, "%s %s", csv_cell_at(row, columns->name), csv_cell_at(row, columns->surname));
     copy_text(student->name, text_of(buffer_string(&name)));
@@ -288,7 +290,7 @@ static void read_students(struct student_list *list)
 
     list->is_worksheet = is_worksheet_head(table->child);
     list->has_scale = list->is_worksheet && csv_column(table, COLUMN_SCALE) >= 0;
-    for (const cJSON *row = csv_first_row(table); row != NULL; row = row->next) {
+    for (const cJSON *row = csv_first_row(table); row != nullptr; row = row->next) {
         struct student student = {.moodle_id = list->is_worksheet ? worksheet_id(table, row) : 0};
         read_names(&columns, row, &student);
         read_times(&columns, row, class_due, &student);
@@ -307,7 +309,7 @@ static void read_students(struct student_list *list)
 
 static bool is_too_large(const cJSON *table)
 {
-    for (const cJSON *row = table->child; row != NULL; row = row->next) {
+    for (const cJSON *row = table->child; row != nullptr; row = row->next) {
         if (cJSON_GetArraySize(row) > COLUMNS_MAX) {
             return true;
         }
@@ -367,7 +369,7 @@ int student_list_read(struct student_list *list, const char *path, struct error 
 {
     char *text = utf8_from_file(path);
 
-    if (text == NULL) {
+    if (text == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", path);
     }
     int code = student_list_parse(list, path, text, error);
@@ -379,5 +381,5 @@ void student_list_free(struct student_list *list)
 {
     cJSON_Delete(list->table);
     free(list->students);
-    *list = (struct student_list){0};
+    *list = (struct student_list){};
 }

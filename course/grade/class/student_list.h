@@ -30,7 +30,7 @@ struct student {
 };
 
 struct student_list {
-    cJSON *table; /* owned; starts with the names of the columns; NULL if there is no list */
+    cJSON *table; /* owned; starts with the names of the columns; nullptr if there is no list */
     struct student *students;
     size_t count, capacity;
     bool is_worksheet;

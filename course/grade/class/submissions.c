@@ -23,14 +23,14 @@
 /* Lists a folder in sorted order, as a bundle without bytes. `origin` is the name on disk. */
 static struct bundle list_folder(const char *folder)
 {
-    struct bundle list = {0};
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, NULL, alphasort);
+    struct bundle list = {};
+    struct dirent **entries = nullptr;
+    int count = scandir(folder, &entries, nullptr, alphasort);
 
     for (int i = 0; i < count; i++) {
         const char *name = entries[i]->d_name;
         if (name[0] != '.' && !path_matches(name, "__MACOSX Thumbs.db desktop.ini")) {
-            bundle_add(&list, name, (struct text){0})->origin = memory_copy_text(name, strlen(name));
+            bundle_add(&list, name, (struct text){})->origin = memory_copy_text(name, strlen(name));
         }
         free(entries[i]);
     }
@@ -55,17 +55,17 @@ static size_t moodle_name_length(const char *entry)
 
 unsigned long moodle_id_of(const char *entry)
 {
-    if (strstr(entry, MOODLE_MARK) == NULL) {
+    if (strstr(entry, MOODLE_MARK) == nullptr) {
         return 0;
     }
-    return strtoul(entry + moodle_name_length(entry) + 1, NULL, 10);
+    return strtoul(entry + moodle_name_length(entry) + 1, nullptr, 10);
 }
 
 static bool is_same_moodle_submission(const char *entry, const char *other)
 {
     const char *mark = strstr(entry, MOODLE_MARK);
 
-    return mark != NULL && strncmp(entry, other, (size_t)(mark - entry) + strlen(MOODLE_MARK)) == 0;
+    return mark != nullptr && strncmp(entry, other, (size_t)(mark - entry) + strlen(MOODLE_MARK)) == 0;
 }
 
 size_t submission_name_length(const char *entry)
@@ -116,7 +116,7 @@ void submissions_add(struct submissions *list, const char *path)
     struct submission *submission = memory_add(list->items, list->count, list->capacity);
     *submission = (struct submission){.folder = memory_copy_text(path, (size_t)(entry - 1 - path))};
     text_copy(submission->entry, sizeof submission->entry, text_of(entry));
-    if (strstr(entry, MOODLE_MARK) != NULL) {
+    if (strstr(entry, MOODLE_MARK) != nullptr) {
         submission->layout = LAYOUT_MOODLE;
         submission->moodle_id = moodle_id_of(entry);
         name.length = moodle_name_length(entry);
@@ -136,7 +136,7 @@ void submissions_free(struct submissions *list)
         free(list->items[i].folder);
     }
     free(list->items);
-    *list = (struct submissions){0};
+    *list = (struct submissions){};
 }
 
 /* ---- a class ---- */
@@ -190,7 +190,7 @@ static void add_entries(struct submissions *list, const char *folder, const stru
 
 static bool has_code(const struct submission *submission)
 {
-    struct bundle files = {0};
+    struct bundle files = {};
     bool found = false;
 
     submission_read_files(submission, &files);
@@ -269,8 +269,8 @@ static int add_archive(struct submissions *list, const char *path, const struct 
     for (size_t i = 0; i < files.count; i++) {
         const struct bundle_file *file = &files.files[i];
         const char *inside = strchr(file->path, '/');
-        has_unread_file = has_unread_file || (inside != NULL && file->is_unsupported);
-        bool stays_inside = inside != NULL && strstr(inside, "/../") == NULL;
+        has_unread_file = has_unread_file || (inside != nullptr && file->is_unsupported);
+        bool stays_inside = inside != nullptr && strstr(inside, "/../") == nullptr;
         if (stays_inside && path_write(PATH_OF("%s%s", folder, inside), file->bytes, error) != 0) {
             is_written = false;
         }
@@ -307,7 +307,7 @@ int submissions_read(struct submissions *list, const char *path, const struct cl
                      struct error *error)
 {
     /* A path inside the earlier class means the whole submission that contains it. */
-    if (hints->class_folder != NULL && path_is_below(path, hints->class_folder)) {
+    if (hints->class_folder != nullptr && path_is_below(path, hints->class_folder)) {
         const char *end = strchrnul(path + strlen(hints->class_folder) + 1, '/');
         submissions_add(list, PATH_OF("%.*s", (int)(end - path), path));
         return 0;
@@ -336,12 +336,12 @@ int submissions_read(struct submissions *list, const char *path, const struct cl
 struct bundle submission_entries(const struct submission *submission)
 {
     struct bundle all = list_folder(submission->folder);
-    struct bundle own = {0};
+    struct bundle own = {};
 
     for (size_t i = 0; i < all.count; i++) {
         const char *entry = all.files[i].origin;
         if (strcmp(entry, submission->entry) == 0 || is_same_moodle_submission(entry, submission->entry)) {
-            bundle_add(&own, entry, (struct text){0})->origin = memory_copy_text(entry, strlen(entry));
+            bundle_add(&own, entry, (struct text){})->origin = memory_copy_text(entry, strlen(entry));
         }
     }
     bundle_free(&all);

@@ -30,7 +30,7 @@ struct submissions {
 /* With these facts, submissions_read distinguishes a class from one student's work. */
 struct class_hints {
     const char *own_files;    /* patterns for files that only a submission has at its top, such as order.c */
-    const char *class_folder; /* of an earlier run; NULL for none */
+    const char *class_folder; /* of an earlier run; nullptr for none */
     bool is_named_after_student;
 
     /* True for an entry that is a submission by itself, and no part of one. */

@@ -18,7 +18,7 @@ static struct text without_ending(struct text text, const char *ending)
 /* The part of a line between the marks that open and close a comment. */
 static struct text words_of(struct text line)
 {
-    while (line.length > 0 && strchr(OPENING_MARKS, line.bytes[0]) != NULL) {
+    while (line.length > 0 && strchr(OPENING_MARKS, line.bytes[0]) != nullptr) {
         line = (struct text){line.bytes + 1, line.length - 1};
     }
     return without_ending(without_ending(text_trim(line), "*/"), "\"\"\"");
@@ -40,7 +40,7 @@ static void add_table(struct buffer *table, const char *path)
 {
     char *text = utf8_from_file(path);
 
-    buffer_add_format(table, "%s\n", text != NULL ? text : "");
+    buffer_add_format(table, "%s\n", text != nullptr ? text : "");
     free(text);
 }
 
@@ -48,7 +48,7 @@ void handout_translate_comments(struct buffer *out, const struct exercise *exerc
 {
     const char *end = skeleton.bytes + skeleton.length;
     const char *copied = skeleton.bytes;
-    struct buffer table = {0};
+    struct buffer table = {};
 
     add_table(&table, PATH_OF("%s/" COMMENTS_FILE, exercise->folder));
     add_table(&table, PATH_OF("%s/lib/" COMMENTS_FILE, exercise->home));

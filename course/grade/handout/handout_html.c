@@ -50,7 +50,7 @@ static const char *add_linked_path(struct buffer *out, const char *target)
     const char *path = PATH_OF("%.*s", length, target);
     const char *name = starts_with(path, "./") ? path + strlen("./") : path;
 
-    if (path_matches(name, "?*.md") && strchr(name, '/') == NULL) {
+    if (path_matches(name, "?*.md") && strchr(name, '/') == nullptr) {
         buffer_add_format(out, "%.*s.html", length - (int)strlen(".md"), target);
     } else {
         buffer_add(out, target, (size_t)length);
@@ -65,9 +65,9 @@ static void add_completed(struct buffer *out, const char *html)
 
     while (*html != '\0') {
         is_code = starts_with(html, "<code") || (is_code && !starts_with(html, "</code>"));
-        const char *comment_end = !is_code && starts_with(html, "&lt;!--") ? strstr(html, "--&gt;") : NULL;
+        const char *comment_end = !is_code && starts_with(html, "&lt;!--") ? strstr(html, "--&gt;") : nullptr;
 
-        if (comment_end != NULL) {
+        if (comment_end != nullptr) {
             html = comment_end + strlen("--&gt;");
         } else if (starts_with(html, "<h") && isdigit((unsigned char)html[2])) {
             buffer_add_format(out, "<h%c id=\"", html[2]);
@@ -92,7 +92,7 @@ static void collect(const MD_CHAR *bytes, MD_SIZE length, void *buffer)
 
 static void add_body(struct buffer *out, struct text markdown)
 {
-    struct buffer html = {0};
+    struct buffer html = {};
 
     md_html(markdown.bytes, (MD_SIZE)markdown.length, collect, &html, MD_FLAG_TABLES | MD_FLAG_NOHTML, 0);
     add_completed(out, buffer_string(&html));
@@ -103,7 +103,7 @@ void handout_add_html_pages(struct bundle *out, const struct grading *grading)
 {
     for (size_t i = 0, count = out->count; i < count; i++) {
         const char *path = out->files[i].path;
-        struct buffer page = {0};
+        struct buffer page = {};
         if (!path_matches(path, HANDOUT_PAGES "*.md")) {
             continue;
         }

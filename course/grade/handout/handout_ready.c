@@ -21,7 +21,7 @@ static void advise_building(struct buffer *remarks, const struct task *task, con
     const char *advice = _("To add it, run this, and write the handout again:");
     const char *command = STRING_OF("make %s", target);
 
-    if (config_text("ORDEM_IMAGE", NULL) != NULL) { /* see course/handout-files */
+    if (config_text("ORDEM_IMAGE", nullptr) != nullptr) { /* see course/handout-files */
         advice = _("To add it, write the handout again, with a network and with this command:");
         command = "docker compose run --rm lab handout …";
     } else if (task->is_installed) {
@@ -46,10 +46,10 @@ static void add_page(struct bundle *out, const struct grading *grading, struct b
                                    .last_level = grading->rubric.last_level,
                                    .has_own_points = !handout_has_default_points(grading)};
     const char *obstacle = page_obstacle(&handout);
-    struct buffer template = {0};
-    struct buffer page = {0};
+    struct buffer template = {};
+    struct buffer page = {};
 
-    if (obstacle != NULL) {
+    if (obstacle != nullptr) {
         add_remark(remarks, STRING_OF(_("This handout has no page for a browser: %s."), obstacle));
     } else if (read_built(task, PAGE_TEMPLATE, &template) &&
                page_fill(buffer_text(&template), &handout, &page)) {
@@ -65,7 +65,7 @@ static void add_page(struct bundle *out, const struct grading *grading, struct b
 
 static void add_windows_lab(struct bundle *out, const struct task *task, struct buffer *remarks)
 {
-    struct buffer program = {0};
+    struct buffer program = {};
 
     if (read_built(task, "windows/" HANDOUT_WINDOWS_LAB, &program)) {
         bundle_add(out, HANDOUT_WINDOWS_LAB, buffer_text(&program));

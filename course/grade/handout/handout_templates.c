@@ -18,7 +18,7 @@ bool handout_has_language(const struct grading *grading, enum language language)
     enum language wanted = grading->options.language;
 
     return (wanted == LANGUAGE_UNKNOWN || wanted == language) &&
-           skeleton_in(&grading->skeletons, language) != NULL;
+           skeleton_in(&grading->skeletons, language) != nullptr;
 }
 
 bool handout_has_default_points(const struct grading *grading)
@@ -89,9 +89,9 @@ static bool take_points_condition(const struct grading *grading, struct text *li
         return !handout_has_default_points(grading);
     }
     if (text_skip(line, "@algorithm@")) {
-        return grading->rubric.algorithm != NULL;
+        return grading->rubric.algorithm != nullptr;
     }
-    return !text_skip(line, "@up-to@") || grading->rubric.last_level != NULL;
+    return !text_skip(line, "@up-to@") || grading->rubric.last_level != nullptr;
 }
 
 /* Removes the mark @page@, @exe@ or @no-exe@ from the line. Returns false if the files that the handout has
@@ -115,7 +115,7 @@ static void add_template_line(struct buffer *out, const struct grading *grading,
     const char *folder = task->folder;
     const char *algorithm = grading->rubric.algorithm;
     const char *last_level = grading->rubric.last_level;
-    struct buffer languages = {0};
+    struct buffer languages = {};
 
     if (!take_condition(grading, &line, &language) || !take_points_condition(grading, &line)) {
         return;
@@ -134,8 +134,8 @@ static void add_template_line(struct buffer *out, const struct grading *grading,
                                                {"@INTERFACE@", interface_name(grading->interface)},
                                                {"@LANGUAGE@", language_folder(language)},
                                                {"@FILE@", skeleton_name(grading, language)},
-                                               {"@ALGORITHM@", algorithm != NULL ? algorithm : ""},
-                                               {"@LEVEL@", last_level != NULL ? last_level : ""},
+                                               {"@ALGORITHM@", algorithm != nullptr ? algorithm : ""},
+                                               {"@LEVEL@", last_level != nullptr ? last_level : ""},
                                                {"@LIBRARY@", library},
                                                {"@PAGES@", HANDOUT_PAGES},
                                                {"@FOLDER@", folder},
@@ -149,13 +149,13 @@ static void add_template_line(struct buffer *out, const struct grading *grading,
 static void add_template(struct bundle *out, const struct grading *grading, const char *path)
 {
     const struct task *task = &grading->task;
-    char *text = NULL;
-    struct buffer filled = {0};
+    char *text = nullptr;
+    struct buffer filled = {};
 
     if (grading->interface == INTERFACE_NODE) {
         text = utf8_from_file(skeleton_source_path(task, PATH_OF(TEMPLATES "/node-%s.in", basename(path))));
     }
-    if (text == NULL) {
+    if (text == nullptr) {
         text = utf8_from_file(skeleton_source_path(task, PATH_OF(TEMPLATES "/%s.in", basename(path))));
     }
     for (struct text rest = text_of(text); rest.length > 0;) {
@@ -207,7 +207,8 @@ static bool find_target(const struct bundle *files, const char *top, const char 
         }
     }
     path_format(found, "%s", target);
-    if (path[0] == '\0' || strchr(path, ':') != NULL || has_path(files, PATH_OF(HANDOUT_PAGES "%s", path))) {
+    if (path[0] == '\0' || strchr(path, ':') != nullptr ||
+        has_path(files, PATH_OF(HANDOUT_PAGES "%s", path))) {
         return true;
     }
     const char *from_top = path + strspn(path, "./");
@@ -221,12 +222,12 @@ static bool find_target(const struct bundle *files, const char *top, const char 
 /* Appends the page with each [title](target) adjusted, or reduced to its title if the target is missing. */
 static void add_with_links(struct buffer *out, const struct bundle *files, const char *top, const char *page)
 {
-    for (const char *middle; (middle = strstr(page, "](")) != NULL;) {
+    for (const char *middle; (middle = strstr(page, "](")) != nullptr;) {
         const char *start = memrchr(page, '[', (size_t)(middle - page));
         const char *target = middle + strlen("](");
         size_t length = strcspn(target, ") \n\"'");
         char found[PATH_MAX];
-        if (start == NULL || target[length] != ')') {
+        if (start == nullptr || target[length] != ')') {
             buffer_add(out, page, (size_t)(target - page));
             page = target;
             continue;
@@ -245,21 +246,21 @@ static void add_with_links(struct buffer *out, const struct bundle *files, const
 /* Finds the next "build/lab try TASK" or "build/lab run TASK", except for those in course/examples. */
 static const char *find_command(const char *page)
 {
-    for (; (page = strstr(page, "build/lab ")) != NULL; page++) {
+    for (; (page = strstr(page, "build/lab ")) != nullptr; page++) {
         struct text rest = text_of(page + strlen("build/lab "));
         if (text_skip(&rest, "try ") || (text_skip(&rest, "run ") && !text_skip(&rest, "course/") &&
                                          !text_skip(&rest, "parte") && !text_skip(&rest, "paxos "))) {
             return page;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The handout's script knows its task, so "build/lab try TASK" becomes "./lab try". A file of another
  * exercise, or in a language that the handout lacks, becomes the handout's skeleton. */
 static void add_with_commands(struct buffer *out, const struct grading *grading, const char *page)
 {
-    for (const char *found; (found = find_command(page)) != NULL;) {
+    for (const char *found; (found = find_command(page)) != nullptr;) {
         const char *verb = found + strlen("build/lab ");
         const char *task = verb + strlen("try ");
         buffer_add_format(out, "%.*s./lab %.3s", (int)(found - page), page, verb);
@@ -293,9 +294,10 @@ static void add_without_foreign_commands(struct buffer *out, const char *page)
     static const char closing[] = "\n```\n";
     static const char foreign[] = "\nbuild/lab ";
 
-    for (const char *block; (block = strstr(page, opening)) != NULL && strstr(block, closing) != NULL;) {
+    for (const char *block;
+         (block = strstr(page, opening)) != nullptr && strstr(block, closing) != nullptr;) {
         const char *end = strstr(block, closing) + strlen(closing);
-        bool is_foreign = memmem(block, (size_t)(end - block), foreign, strlen(foreign)) != NULL;
+        bool is_foreign = memmem(block, (size_t)(end - block), foreign, strlen(foreign)) != nullptr;
         const char *kept_end = is_foreign ? find_paragraph(page, block) : end;
         buffer_add(out, page, (size_t)(kept_end - page));
         page = end;
@@ -308,15 +310,15 @@ static void add_page(struct bundle *out, const struct grading *grading, const ch
     static const struct replacement titles[] = {{"[All exercises", "[How to run it"},
                                                 {"[Todos os exercícios", "[Como executar"},
                                                 {"[`skeleton/`]", "[`./`]"}};
-    struct buffer with_titles = {0};
-    struct buffer with_commands = {0};
-    struct buffer runnable = {0};
-    struct buffer with_links = {0};
+    struct buffer with_titles = {};
+    struct buffer with_commands = {};
+    struct buffer runnable = {};
+    struct buffer with_links = {};
 
     add_replaced(&with_titles, text_of(text), titles, COUNT_OF(titles));
     add_with_commands(&with_commands, grading, buffer_string(&with_titles));
     add_without_foreign_commands(&runnable, buffer_string(&with_commands));
-    add_with_links(&with_links, out, strchr(path, '/') != NULL ? "../" : "", buffer_string(&runnable));
+    add_with_links(&with_links, out, strchr(path, '/') != nullptr ? "../" : "", buffer_string(&runnable));
     bundle_add(out, path, text_of(buffer_string(&with_links)));
     buffer_free(&with_titles);
     buffer_free(&with_commands);
@@ -329,13 +331,13 @@ void handout_add_pages(struct bundle *out, const struct grading *grading, const 
 {
     char *english = utf8_from_file(PATH_OF("%s.md", source));
     char *portuguese = utf8_from_file(PATH_OF("%s.pt-BR.md", source));
-    const char *fallback = english != NULL ? english : portuguese; /* a teacher may write only one page */
+    const char *fallback = english != nullptr ? english : portuguese; /* a teacher may write only one page */
 
-    if (fallback == NULL) {
+    if (fallback == nullptr) {
         fallback = STRING_KEPT("# %s\n", grading->task.name);
     }
     add_page(out, grading, fallback, PATH_OF("%s.md", name));
-    add_page(out, grading, portuguese != NULL ? portuguese : fallback, PATH_OF("%s.pt-BR.md", name));
+    add_page(out, grading, portuguese != nullptr ? portuguese : fallback, PATH_OF("%s.pt-BR.md", name));
     free(english);
     free(portuguese);
 }

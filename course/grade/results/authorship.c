@@ -18,11 +18,11 @@ static const char *defence_of(char path[PATH_MAX], const struct grading *grading
 static int write_defence(const struct grading *grading, const struct grade *grade, struct error *error)
 {
     char *questions =
-        grade->state == GRADE_TRIED ? utf8_from_file(PATH_OF("%s/defence", grade->result->work)) : NULL;
-    struct buffer page = {0};
+        grade->state == GRADE_TRIED ? utf8_from_file(PATH_OF("%s/defence", grade->result->work)) : nullptr;
+    struct buffer page = {};
     char path[PATH_MAX];
 
-    if (questions == NULL) {
+    if (questions == nullptr) {
         return 0;
     }
     html_start(&page, STRING_OF(_("Oral defence: %s"), roster_shown_name(grade->row)));
@@ -51,7 +51,7 @@ static int write_flat(const char *folder, const struct bundle_file *file, struct
     char name[PATH_MAX];
 
     path_format(name, "%s", file->path + strspn(file->path, "/"));
-    for (char *slash; (slash = strchr(name, '/')) != NULL;) {
+    for (char *slash; (slash = strchr(name, '/')) != nullptr;) {
         *slash = '.';
     }
     text_make_printable(name);
@@ -62,19 +62,19 @@ static int write_sources(const struct grading *grading, const struct grade *grad
 {
     enum language language = grade->result->language;
     const struct bundle_file *skeleton = skeleton_in(&grading->skeletons, language);
-    struct bundle files = {0};
+    struct bundle files = {};
     char folder[PATH_MAX];
     int code = 0;
 
     sources_of(folder, grading, language, grade->row->name);
     bundle_read(&files, PATH_OF("%s/rule", grade->result->work), "", 0);
     for (size_t i = 0; code == 0 && i < files.count; i++) {
-        if (files.files[i].bytes.bytes != NULL && !is_helper(grading, files.files[i].path)) {
+        if (files.files[i].bytes.bytes != nullptr && !is_helper(grading, files.files[i].path)) {
             code = write_flat(folder, &files.files[i], error);
         }
     }
     bundle_free(&files);
-    if (code != 0 || skeleton == NULL) {
+    if (code != 0 || skeleton == nullptr) {
         return code;
     }
     return write_flat(PATH_OF("%s/sources/skeleton/%s", grading->out, language_folder(language)), skeleton,

@@ -25,7 +25,7 @@ static size_t count_lines(const cJSON *gradebook, int column, const char *value)
 {
     size_t count = 0;
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         count += strcmp(csv_cell_at(line, column), value) == 0;
     }
     return count;
@@ -45,7 +45,7 @@ static void add_to_address(struct buffer *out, const char *name)
 /* The name that is shown for a value of the column `name`. */
 static const char *find_shown_name(const cJSON *gradebook, const char *name)
 {
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (strcmp(csv_cell(gradebook, line, "name"), name) == 0) {
             return gradebook_shown_name(gradebook, line);
         }
@@ -62,12 +62,12 @@ static void add_link(struct buffer *out, const cJSON *gradebook, const cJSON *li
     buffer_add_string(out, "</a>");
 }
 
-/* `titles` end with NULL. */
+/* `titles` end with nullptr. */
 static void start_table(struct buffer *out, const char *heading, const char *const *titles)
 {
     html_add_element(out, "h2", heading);
     buffer_add_string(out, "<table><tr>");
-    for (; *titles != NULL; titles++) {
+    for (; *titles != nullptr; titles++) {
         html_add_element(out, "th", *titles);
     }
 }
@@ -96,10 +96,10 @@ static size_t bar_of(double share)
 
 static void add_distribution(struct buffer *out, const cJSON *gradebook, double most)
 {
-    size_t counts[BARS] = {0};
+    size_t counts[BARS] = {};
     size_t highest = 1;
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (has_points(gradebook, line)) {
             size_t count = ++counts[bar_of(share_of_points(gradebook, line))];
             highest = count > highest ? count : highest;
@@ -176,17 +176,17 @@ static void add_guarantees(struct buffer *out, const struct grading *grading, co
     buffer_add_string(out, "</table>");
 }
 
-/* Returns the smallest number above `after` in this column, as it is written; or NULL. */
+/* Returns the smallest number above `after` in this column, as it is written; or nullptr. */
 static const char *next_count(const cJSON *gradebook, const char *column, double *after)
 {
-    const char *next = NULL;
+    const char *next = nullptr;
     double least = 0;
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         const char *cell = csv_cell(gradebook, line, column);
         double number = csv_number(gradebook, line, column);
         bool is_above = cell[0] != '\0' && number > *after;
-        if (is_above && (next == NULL || number < least)) {
+        if (is_above && (next == nullptr || number < least)) {
             next = cell;
             least = number;
         }
@@ -200,7 +200,7 @@ static void add_links(struct buffer *out, const cJSON *gradebook, int column, co
 {
     const char *separator = "";
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (strcmp(csv_cell_at(line, column), value) == 0) {
             buffer_add_string(out, separator);
             add_link(out, gradebook, line);
@@ -217,7 +217,7 @@ static void add_messages(struct buffer *out, const cJSON *gradebook, const char 
 
     start_table(out, STRING_OF(_("Messages for each %s"), column + strlen(MESSAGES_COLUMN)),
                 LIST_OF(_("Messages"), _("Students"), ""));
-    for (const char *value; (value = next_count(gradebook, column, &after)) != NULL;) {
+    for (const char *value; (value = next_count(gradebook, column, &after)) != nullptr;) {
         size_t count = count_lines(gradebook, index, value);
         buffer_add_string(out, "<tr>");
         html_add_element(out, "td", value);
@@ -327,7 +327,7 @@ static void add_remarks(struct buffer *out, const struct grading *grading, const
     const char *solution = csv_cell(gradebook, line, "same_as_solution");
     const char *reason = csv_cell(gradebook, line, "reason");
     const char *remark = csv_cell(gradebook, line, "remark");
-    struct buffer remarks = {0};
+    struct buffer remarks = {};
 
     buffer_add_string(&remarks,
                       remark[0] != '\0' ? remark : grade_state_words(gradebook_state(gradebook, line)));
@@ -365,7 +365,7 @@ static void add_student(struct buffer *out, const struct grading *grading, const
     html_add_element(out, "td", has_own_scale ? STRING_OF("%s / %s", points, most) : points);
     html_add_element(out, "td", strcmp(csv_cell(gradebook, line, "late"), "yes") == 0 ? _("late") : "");
     html_add_element(out, "td", csv_cell(gradebook, line, "language"));
-    for (const cJSON *column = gradebook->child->child; column != NULL; column = column->next) {
+    for (const cJSON *column = gradebook->child->child; column != nullptr; column = column->next) {
         if (is_messages_column(column->valuestring)) {
             html_add_element(out, "td", csv_cell(gradebook, line, column->valuestring));
         }
@@ -381,18 +381,20 @@ static void add_student(struct buffer *out, const struct grading *grading, const
 
 static void add_section_head(struct buffer *out, const cJSON *gradebook, enum section section)
 {
-    static const char *const titles[] = {
-        [NOT_GRADED] = N_("Not graded"),     [NO_OWNER] = N_("Not on the class list"),
-        [DOES_NOT_RUN] = N_("Does not run"), [SAME_CODE] = N_("The same code"),
-        [NO_WORK] = N_("No points"),         [SOME_POINTS] = N_("Some points"),
-        [ALL_POINTS] = N_("All points")};
+    static const char *const titles[] = {[NOT_GRADED] = N_("Not graded"),
+                                         [NO_OWNER] = N_("Not on the class list"),
+                                         [DOES_NOT_RUN] = N_("Does not run"),
+                                         [SAME_CODE] = N_("The same code"),
+                                         [NO_WORK] = N_("No points"),
+                                         [SOME_POINTS] = N_("Some points"),
+                                         [ALL_POINTS] = N_("All points")};
 
     buffer_add_string(out, "<tr class=\"section\">");
     html_add_element(out, "th", _(titles[section]));
     html_add_element(out, "th", _("Points"));
     html_add_element(out, "th", "");
     html_add_element(out, "th", _("Language"));
-    for (const cJSON *column = gradebook->child->child; column != NULL; column = column->next) {
+    for (const cJSON *column = gradebook->child->child; column != nullptr; column = column->next) {
         if (is_messages_column(column->valuestring)) {
             html_add_element(out, "th",
                              STRING_OF(_("Messages for each %s"),
@@ -409,7 +411,7 @@ static void add_students(struct buffer *out, const struct grading *grading, cons
     size_t count = 0;
     bool has_copies = false;
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next, count++) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next, count++) {
         enum section section = section_of(gradebook, line, list);
         lines[count] = (struct ranked_line){line, section, share_of_points(gradebook, line), count};
     }
@@ -443,10 +445,10 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, cons
     cJSON *students = gradebook_of_students(gradebook, list);
     const char *most = STRING_OF("%g", grading->rubric.total_points);
     int points = csv_column(students, "points");
-    struct buffer out = {0};
+    struct buffer out = {};
 
     html_start(&out, grading->task.name);
-    if (grading->exercise.algorithm != NULL) {
+    if (grading->exercise.algorithm != nullptr) {
         html_add_element(&out, "p", STRING_OF(_("Demanded algorithm: %s"), grading->exercise.algorithm));
     }
     html_add_element(&out, "p",
@@ -455,7 +457,7 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, cons
                                count_lines(students, points, "")));
     add_distribution(&out, students, grading->rubric.total_points);
     add_students(&out, grading, gradebook, list);
-    if (grading->exercise.algorithm == NULL && grading->interface != INTERFACE_SHORT) {
+    if (grading->exercise.algorithm == nullptr && grading->interface != INTERFACE_SHORT) {
         html_add_element(
             &out, "p",
             _("The lab checks the guarantees of the problem, not which algorithm was used. If you "
@@ -467,7 +469,7 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, cons
     if (rubric_has_own_points(&grading->rubric)) {
         add_guarantees(&out, grading, students);
     }
-    for (const cJSON *column = students->child->child; column != NULL; column = column->next) {
+    for (const cJSON *column = students->child->child; column != nullptr; column = column->next) {
         if (is_messages_column(column->valuestring)) {
             add_messages(&out, students, column->valuestring);
             html_add_element(

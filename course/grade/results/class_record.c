@@ -29,7 +29,7 @@ enum interface class_record_interface(const char *out, const char *task)
 
 static const char *describe_ladder(const struct grading *grading)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     for (int i = 0; grading->interface == INTERFACE_NODE && i < grading->exercise.level_count; i++) {
         const struct exercise_level *level = &grading->exercise.levels[i];
@@ -42,7 +42,7 @@ void class_record_compare_ladders(struct class_record *record, const struct grad
 {
     record->ladder = describe_ladder(grading);
     record->has_other_ladder =
-        record->earlier_ladder != NULL && strcmp(record->earlier_ladder, record->ladder) != 0;
+        record->earlier_ladder != nullptr && strcmp(record->earlier_ladder, record->ladder) != 0;
 }
 
 void class_record_load(struct class_record *record, const struct grading *grading)
@@ -51,10 +51,10 @@ void class_record_load(struct class_record *record, const struct grading *gradin
 
     *record = (struct class_record){.json = cJSON_Parse(text)};
     free(text);
-    bool is_named = string_in(record->json, "task") != NULL;
+    bool is_named = string_in(record->json, "task") != nullptr;
     bool is_same_task = text_is(text_of(string_in(record->json, "task")), grading->task.name) &&
                         interface_in(record->json) == grading->interface;
-    if (record->json != NULL && !is_same_task) {
+    if (record->json != nullptr && !is_same_task) {
         snprintf(record->other_task, sizeof record->other_task, "%.60s (%s)",
                  is_named ? string_in(record->json, "task") : "?",
                  interface_name(interface_in(record->json)));
@@ -62,7 +62,7 @@ void class_record_load(struct class_record *record, const struct grading *gradin
     if (is_same_task) {
         record->earlier_ladder = symbol_of(text_of(string_in(record->json, "ladder")))->string;
     }
-    if (!is_same_task || string_in(record->json, "submissions") == NULL) {
+    if (!is_same_task || string_in(record->json, "submissions") == nullptr) {
         class_record_free(record);
     }
     record->submissions = string_in(record->json, "submissions");
@@ -72,13 +72,13 @@ void class_record_load(struct class_record *record, const struct grading *gradin
 void class_record_free(struct class_record *record)
 {
     cJSON_Delete(record->json);
-    record->json = NULL;
+    record->json = nullptr;
 }
 
 bool class_record_lacks_algorithm(const struct class_record *record, const struct grading *grading)
 {
-    if (record->json != NULL) {
-        return rubric_find_algorithm(record->points) == NULL;
+    if (record->json != nullptr) {
+        return rubric_find_algorithm(record->points) == nullptr;
     }
     /* Single submissions leave no file of points. */
     return text_is(text_of(record->earlier_ladder), describe_ladder(grading));
@@ -88,22 +88,22 @@ bool class_record_is_outdated(const struct class_record *record, const struct gr
 {
     struct rubric rubric = grading->rubric;
 
-    return record->json != NULL && record->has_other_ladder &&
-           rubric_read(&rubric, record->points, NULL) == 0 && rubric.default_points > 0;
+    return record->json != nullptr && record->has_other_ladder &&
+           rubric_read(&rubric, record->points, nullptr) == 0 && rubric.default_points > 0;
 }
 
 void class_record_inherit(const struct class_record *record, struct grade_options *options)
 {
-    if (options->points == NULL) {
+    if (options->points == nullptr) {
         options->points = record->points;
     }
-    if (options->due == NULL) {
+    if (options->due == nullptr) {
         options->due = string_in(record->json, "due");
     }
-    if (options->solution == NULL) { /* it was checked with the class */
+    if (options->solution == nullptr) { /* it was checked with the class */
         options->solution = "none";
     }
-    if (options->skeleton == NULL) {
+    if (options->skeleton == nullptr) {
         options->skeleton = string_in(record->json, "skeleton");
     }
     if (options->seed == 0) {
@@ -136,7 +136,7 @@ static cJSON *start_record(const struct class_record *record, const struct gradi
 /* Deletes `json`. Only the teacher may read class.json, because it contains the seed. */
 static int write_record(const struct grading *grading, cJSON *json, struct error *error)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     document_write(&text, json);
     int code = path_replace(PATH_OF("%s/class.json", grading->out), buffer_text(&text), 0600, error);
@@ -161,13 +161,13 @@ int class_record_save(const struct class_record *record, const struct grading *g
 
     cJSON_AddStringToObject(json, "submissions", grading->submissions);
     cJSON_AddStringToObject(json, "seed", STRING_OF("%" PRId64, options->seed));
-    if (options->due != NULL) {
+    if (options->due != nullptr) {
         cJSON_AddStringToObject(json, "due", options->due);
     }
-    if (options->skeleton != NULL && realpath(options->skeleton, skeleton) != NULL) {
+    if (options->skeleton != nullptr && realpath(options->skeleton, skeleton) != nullptr) {
         cJSON_AddStringToObject(json, "skeleton", skeleton);
     }
-    if (list->table != NULL) {
+    if (list->table != nullptr) {
         cJSON_AddItemReferenceToObject(json, "students", list->table);
     }
     if (write_record(grading, json, error) != 0 || grading_save_seed(grading, error) != 0) {

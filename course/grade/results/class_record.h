@@ -6,16 +6,16 @@
 #include "course/grade/task/grading.h"
 
 struct class_record {
-    cJSON *json;             /* NULL unless a whole class was graded for this task */
+    cJSON *json;             /* nullptr unless a whole class was graded for this task */
     char other_task[80];     /* to which the results in OUT belong; "" if it is this one, or none */
-    const char *submissions; /* the folder or archive of the class; NULL for none */
+    const char *submissions; /* the folder or archive of the class; nullptr for none */
     char points[PATH_MAX];   /* the file with the points of the class */
 
     /* The points and needs of the exercise's levels; "" for a rule. Default points of different ladders must
      * not share a table. Version 1.3.0 had default points without a ladder. */
     const char *ladder;
     const char
-        *earlier_ladder;   /* of the results in OUT; "" if they name none, NULL without any of this task */
+        *earlier_ladder;   /* of the results in OUT; "" if they name none, nullptr without any of this task */
     bool has_other_ladder; /* the results in OUT are of this task, but were graded with another, or none */
 };
 

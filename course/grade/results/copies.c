@@ -39,7 +39,7 @@ static void mark_copies_of(cJSON *gradebook, const cJSON *first)
     const char *name = csv_cell(gradebook, first, "name");
     bool is_announced = false;
 
-    for (cJSON *other = first->next; other != NULL; other = other->next) {
+    for (cJSON *other = first->next; other != nullptr; other = other->next) {
         if (!have_same_code(gradebook, first, other) || is_marked(gradebook, other) ||
             have_same_cell(gradebook, first, other, "submission")) {
             continue;
@@ -58,7 +58,7 @@ static void print_known_solutions(const cJSON *gradebook)
 {
     bool is_announced = false;
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         const char *solution = csv_cell(gradebook, line, "same_as_solution");
         if (solution[0] == '\0') {
             continue;
@@ -73,10 +73,10 @@ static void print_known_solutions(const cJSON *gradebook)
 
 void copies_mark(cJSON *gradebook)
 {
-    for (cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         csv_set(gradebook, line, "same_as", "");
     }
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (csv_cell(gradebook, line, "fingerprint")[0] != '\0' && !is_marked(gradebook, line)) {
             mark_copies_of(gradebook, line);
         }

@@ -82,11 +82,11 @@ void feedback_as_html(const struct feedback *feedback, struct buffer *out)
     }
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];
-        if (item->story != NULL) {
+        if (item->story != nullptr) {
             html_add_element(out, "h2", item->title);
             html_add_element(out, "pre", item->story);
         }
-        if (item->diagram != NULL) {
+        if (item->diagram != nullptr) {
             buffer_add_format(out, "<figure>%s</figure>", item->diagram);
         }
         if (item->has_page) {
@@ -104,15 +104,15 @@ void feedback_as_text(const struct feedback *feedback, struct buffer *out)
         const struct feedback_item *item = &feedback->items[i];
         buffer_add_char(out, '\n');
         add_item_line(out, item);
-        buffer_add_string(out, item->story != NULL ? item->story : "");
+        buffer_add_string(out, item->story != nullptr ? item->story : "");
     }
 }
 
 static void add_joined(cJSON *object, const char *name, const char *first, const char *second)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
-    buffer_add_format(&text, "%s\n%s", first, second != NULL ? second : "");
+    buffer_add_format(&text, "%s\n%s", first, second != nullptr ? second : "");
     document_add_text(object, name, buffer_text(&text));
     buffer_free(&text);
 }
@@ -135,7 +135,7 @@ void feedback_for_gradescope(const struct feedback *feedback, struct buffer *out
     cJSON *tests = cJSON_AddArrayToObject(results, "tests");
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];
-        cJSON *test = document_add(tests, NULL, cJSON_CreateObject());
+        cJSON *test = document_add(tests, nullptr, cJSON_CreateObject());
         cJSON_AddStringToObject(test, "name", item->title);
         add_points(test, "score", item->points);
         add_points(test, "max_score", item->most);
@@ -160,7 +160,7 @@ void feedback_for_classroom(const struct feedback *feedback, struct buffer *out)
     cJSON *tests = cJSON_AddArrayToObject(results, "tests");
     for (size_t i = 0; i < feedback->count; i++) {
         const struct feedback_item *item = &feedback->items[i];
-        cJSON *test = document_add(tests, NULL, cJSON_CreateObject());
+        cJSON *test = document_add(tests, nullptr, cJSON_CreateObject());
         cJSON_AddStringToObject(test, "name", item->title);
         bool passes = item->most > 0 ? item->points >= item->most : item->passes;
         cJSON_AddStringToObject(test, "status", passes ? "pass" : "fail");
@@ -174,7 +174,7 @@ void feedback_for_classroom(const struct feedback *feedback, struct buffer *out)
  * grade. */
 static void add_vpl_block(struct buffer *out, const char *text)
 {
-    if (text == NULL || text[0] == '\0') {
+    if (text == nullptr || text[0] == '\0') {
         return;
     }
     buffer_add_string(out, "<|--\n");

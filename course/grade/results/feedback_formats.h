@@ -10,8 +10,8 @@ struct feedback_item {
     double points, most;
     bool passes;      /* only for a level, which may have no points that would show it */
     char result[400]; /* "broken in 12 of 2000 runs" */
-    char *story;      /* a short failing run and the command that repeats it; owned; NULL for none */
-    char *diagram;    /* of that run, as HTML; owned; NULL for none */
+    char *story;      /* a short failing run and the command that repeats it; owned; nullptr for none */
+    char *diagram;    /* of that run, as HTML; owned; nullptr for none */
     bool has_page;    /* CRITERION.html draws that run */
 };
 

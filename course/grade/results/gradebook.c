@@ -8,10 +8,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-static const char *const state_names[] = {
-    [GRADE_PENDING] = "not_graded",    [GRADE_SLOW] = "slow",       [GRADE_REFUSED] = "not_graded",
-    [GRADE_TRIED] = "tried",           [GRADE_MISSING] = "missing", [GRADE_NO_RULE] = "no_rule",
-    [GRADE_NO_PROGRAM] = "no_program", [GRADE_STOPPED] = "stopped"};
+static const char *const state_names[] = {[GRADE_PENDING] = "not_graded",    [GRADE_SLOW] = "slow",
+                                          [GRADE_REFUSED] = "not_graded",    [GRADE_TRIED] = "tried",
+                                          [GRADE_MISSING] = "missing",       [GRADE_NO_RULE] = "no_rule",
+                                          [GRADE_NO_PROGRAM] = "no_program", [GRADE_STOPPED] = "stopped"};
 
 cJSON *gradebook_new(void)
 {
@@ -21,7 +21,7 @@ cJSON *gradebook_new(void)
 /* Versions before 1.2.0 have only the name of the row. In 1.1.0 that is Moodle's whole entry. */
 static void add_student_column(cJSON *gradebook)
 {
-    for (cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         const char *name = csv_cell(gradebook, line, "name");
         size_t length = moodle_id_of(name) != 0 ? strcspn(name, "_") : strlen(name);
         csv_set(gradebook, line, "student", STRING_OF("%.*s", (int)length, name));
@@ -33,7 +33,7 @@ cJSON *gradebook_read(const char *out)
     char *text = utf8_from_file(PATH_OF("%s/grades.csv", out));
     cJSON *gradebook;
 
-    if (text != NULL && strstr(text, "name") != NULL) {
+    if (text != nullptr && strstr(text, "name") != nullptr) {
         /* Excel saves with semicolons where the comma is the decimal mark. */
         bool has_semicolons = text[strcspn(text, ",;\n")] == ';';
         gradebook = csv_parse(text, has_semicolons ? ';' : ',');
@@ -57,7 +57,7 @@ int gradebook_write(const cJSON *gradebook, const char *out, struct error *error
 /* Version 1.1.0 has Moodle's number only inside the name. */
 unsigned long gradebook_moodle_id(const cJSON *gradebook, const cJSON *line)
 {
-    unsigned long id = strtoul(csv_cell(gradebook, line, "moodle_id"), NULL, 10);
+    unsigned long id = strtoul(csv_cell(gradebook, line, "moodle_id"), nullptr, 10);
 
     if (id == 0) {
         id = moodle_id_of(csv_cell(gradebook, line, "name"));
@@ -99,7 +99,7 @@ static bool is_line_of(const cJSON *gradebook, const cJSON *line, const struct s
 
 static bool has_exact_line(const cJSON *gradebook, const struct student *student)
 {
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (is_line_of(gradebook, line, student, true)) {
             return true;
         }
@@ -110,12 +110,12 @@ static bool has_exact_line(const cJSON *gradebook, const struct student *student
 cJSON *gradebook_find(const cJSON *gradebook, const struct student *student)
 {
     bool exactly = has_exact_line(gradebook, student);
-    cJSON *found = NULL;
+    cJSON *found = nullptr;
 
-    for (cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (is_line_of(gradebook, line, student, exactly)) {
-            if (found != NULL) {
-                return NULL;
+            if (found != nullptr) {
+                return nullptr;
             }
             found = line;
         }
@@ -127,17 +127,17 @@ cJSON *gradebook_find_earlier(const cJSON *gradebook, const struct roster_row *r
 {
     cJSON *own_line = gradebook_find(gradebook, &row->student);
 
-    if (own_line != NULL && has_exact_line(gradebook, &row->student)) {
+    if (own_line != nullptr && has_exact_line(gradebook, &row->student)) {
         return own_line;
     }
-    for (cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         unsigned long id = gradebook_moodle_id(gradebook, line);
         bool is_other_student = id != 0 && row->student.moodle_id != 0 && id != row->student.moodle_id;
         if (!is_other_student && strcmp(csv_cell(gradebook, line, "name"), row->name) == 0) {
             return line;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool gradebook_lacks_owner(const cJSON *gradebook, const cJSON *line, const struct student_list *list)
@@ -158,7 +158,7 @@ cJSON *gradebook_of_students(const cJSON *gradebook, const struct student_list *
     cJSON *students = cJSON_CreateArray();
 
     cJSON_AddItemToArray(students, cJSON_Duplicate(gradebook->child, true));
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (!gradebook_lacks_owner(gradebook, line, list)) {
             cJSON_AddItemToArray(students, cJSON_Duplicate(line, true));
         }
@@ -179,7 +179,7 @@ static bool update_rows(const cJSON *gradebook, const struct student *listed, st
     bool has_line = false;
     struct roster_row *row = rows;
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next, row++) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next, row++) {
         if (is_line_of(gradebook, line, listed, exactly)) {
             unsigned long id = listed->moodle_id != 0 ? listed->moodle_id : row->student.moodle_id;
             row->student = *listed;
@@ -192,7 +192,7 @@ static bool update_rows(const cJSON *gradebook, const struct student *listed, st
 
 void gradebook_fill_roster(const cJSON *gradebook, const struct student_list *list, struct roster *roster)
 {
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         struct student student = {.moodle_id = gradebook_moodle_id(gradebook, line)};
         copy_cell(student.name, sizeof student.name, gradebook_shown_name(gradebook, line));
         copy_cell(student.group, sizeof student.group, csv_cell(gradebook, line, "group"));
@@ -231,7 +231,7 @@ static void set_costs(cJSON *gradebook, cJSON *line, const struct exercise_level
 {
     for (int c = 0; c < level->client_count; c++) {
         const struct symbol *request = level->clients[c].script[0].request.type;
-        if (request == NULL) {
+        if (request == nullptr) {
             continue;
         }
         char messages[32] = "";
@@ -250,12 +250,12 @@ static const char *find_known_solution(const cJSON *gradebook, const struct grad
                                        uint64_t structure)
 {
     const char *listed =
-        grading->interface == INTERFACE_NODE ? solution_list_find(&grading->exercise, structure) : NULL;
+        grading->interface == INTERFACE_NODE ? solution_list_find(&grading->exercise, structure) : nullptr;
 
-    if (listed != NULL) {
+    if (listed != nullptr) {
         return listed;
     }
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         const char *solution = csv_cell(gradebook, line, "same_as_solution");
         if (solution[0] != '\0' &&
             strcmp(csv_cell(gradebook, line, "structure"), STRING_OF("x%016" PRIx64, structure)) == 0) {
@@ -283,7 +283,7 @@ void gradebook_set(cJSON *gradebook, cJSON *line, const struct grading *grading,
             csv_set(gradebook, line, criterion->name, verdict_of(&result->checks[c]));
         }
     }
-    csv_set(gradebook, line, "submission", row->submission != NULL ? row->submission->entry : "");
+    csv_set(gradebook, line, "submission", row->submission != nullptr ? row->submission->entry : "");
     csv_set(gradebook, line, "moodle_id", id != 0 ? STRING_OF("%lu", id) : "");
     csv_set(gradebook, line, "fingerprint",
             is_own_work ? STRING_OF("x%016" PRIx64, result->fingerprint) : "");

@@ -18,10 +18,10 @@ int gradebook_write(const cJSON *gradebook, const char *out, struct error *error
 /* Adds a row to the roster for each row of the gradebook, and for each listed student who has none. */
 void gradebook_fill_roster(const cJSON *gradebook, const struct student_list *list, struct roster *roster);
 
-/* Returns the only row of this student, or NULL. */
+/* Returns the only row of this student, or nullptr. */
 cJSON *gradebook_find(const cJSON *gradebook, const struct student *student);
 
-/* Returns the row that this grade replaces, or NULL. */
+/* Returns the row that this grade replaces, or nullptr. */
 cJSON *gradebook_find_earlier(const cJSON *gradebook, const struct roster_row *row);
 
 /* True if the class has a list, and the row is that of a submission that belongs to no listed student. */

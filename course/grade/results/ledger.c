@@ -59,7 +59,7 @@ static int refuse_to_drop_others(const struct ledger *ledger, struct error *erro
     const char *other = renewal_find_other(&(struct renewal){earlier, ledger->roster});
     int code = 0;
 
-    if (other != NULL) {
+    if (other != nullptr) {
         code =
             error_set(error, ERROR_CONFIG,
                       "no grade was changed. %.80s has points of another scale in this table: choose another "
@@ -77,7 +77,7 @@ static int continue_table(const struct ledger *ledger, struct error *error)
     const struct grading *grading = ledger->grading;
     const struct class_record *record = ledger->record;
 
-    if (record->json == NULL && record->has_other_ladder && grading->rubric.default_points > 0) {
+    if (record->json == nullptr && record->has_other_ladder && grading->rubric.default_points > 0) {
         if (refuse_to_drop_others(ledger, error) != 0) {
             return ERROR_CONFIG;
         }
@@ -103,7 +103,7 @@ static cJSON *add_ungraded_line(struct ledger *ledger, const struct roster_row *
 /* A listed student has a line also if only the submissions of other students were graded so far. */
 static void add_remaining_students(struct ledger *ledger)
 {
-    struct roster all = {0};
+    struct roster all = {};
     size_t lines = (size_t)cJSON_GetArraySize(ledger->gradebook) - 1;
 
     gradebook_fill_roster(ledger->gradebook, ledger->list, &all);
@@ -126,9 +126,9 @@ int ledger_open(struct ledger *ledger, struct error *error)
     ledger->entries = memory_new_zeroed(roster->count + 1, sizeof *ledger->entries);
     for (size_t r = 0; r < roster->count; r++) {
         const struct roster_row *row = &roster->rows[r];
-        cJSON *earlier = ledger->is_whole ? NULL : gradebook_find_earlier(ledger->gradebook, row);
-        ledger->entries[r].has_earlier_grade = earlier != NULL;
-        ledger->entries[r].line = earlier != NULL ? earlier : add_ungraded_line(ledger, row);
+        cJSON *earlier = ledger->is_whole ? nullptr : gradebook_find_earlier(ledger->gradebook, row);
+        ledger->entries[r].has_earlier_grade = earlier != nullptr;
+        ledger->entries[r].line = earlier != nullptr ? earlier : add_ungraded_line(ledger, row);
     }
     return ledger_save(ledger, error);
 }
@@ -141,10 +141,10 @@ static int remove_files(const struct ledger *ledger, const char *name, struct er
 {
     const cJSON *gradebook = ledger->gradebook;
 
-    if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL) {
+    if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != nullptr) {
         return 0;
     }
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (strcasecmp(csv_cell(gradebook, line, "name"), name) == 0) {
             return 0;
         }
@@ -167,9 +167,9 @@ static bool is_claimed(const struct ledger *ledger, const cJSON *unowned, const 
     if (inert_equal(entry, submission->entry)) {
         return true;
     }
-    bool is_inexact = strchr(entry, '?') != NULL; /* it may stand for a control character */
+    bool is_inexact = strchr(entry, '?') != nullptr; /* it may stand for a control character */
     bool still_exists = is_inexact || path_exists(PATH_OF("%s/%s", submission->folder, entry)) ||
-                        (class_folder != NULL && path_exists(PATH_OF("%s/%s", class_folder, entry)));
+                        (class_folder != nullptr && path_exists(PATH_OF("%s/%s", class_folder, entry)));
     return !still_exists &&
            strcmp(csv_cell(gradebook, unowned, "fingerprint"), csv_cell(gradebook, line, "fingerprint")) == 0;
 }
@@ -190,7 +190,7 @@ static int remove_claimed_line(struct ledger *ledger, const cJSON *line, const s
 {
     cJSON *gradebook = ledger->gradebook;
 
-    for (cJSON *other = csv_first_row(gradebook); other != NULL; other = other->next) {
+    for (cJSON *other = csv_first_row(gradebook); other != nullptr; other = other->next) {
         if (gradebook_lacks_owner(gradebook, other, ledger->list) && !is_entry(ledger, other) &&
             is_claimed(ledger, other, line, submission)) {
             const char *name = symbol_of_string(csv_cell(gradebook, other, "name"))->string;
@@ -219,7 +219,7 @@ static int set_line(struct ledger *ledger, cJSON *line, const struct grade *grad
     if (ledger->is_whole) {
         return 0;
     }
-    bool has_new_work = submission != NULL && work_of(ledger->gradebook, line) != former_work;
+    bool has_new_work = submission != nullptr && work_of(ledger->gradebook, line) != former_work;
     if (has_new_work && remove_claimed_line(ledger, line, submission, error) != 0) {
         return ERROR_FILE;
     }

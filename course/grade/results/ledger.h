@@ -25,7 +25,7 @@ struct ledger {
     struct ledger_entry {
         cJSON *line;
         bool has_earlier_grade, is_entered;
-    } * entries; /* for each row of the roster */
+    } *entries; /* for each row of the roster */
 };
 
 /* All of these return ERROR_FILE. */

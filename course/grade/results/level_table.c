@@ -8,7 +8,7 @@ void level_table_add(struct buffer *out, const struct grading *grading, cell_wri
 {
     const struct exercise *exercise = &grading->exercise;
     const struct rubric *rubric = &grading->rubric;
-    const struct criterion *cells[GUARANTEES_MAX][LEVELS_MAX] = {0};
+    const struct criterion *cells[GUARANTEES_MAX][LEVELS_MAX] = {};
     unsigned levels = 0;
     unsigned guarantees = 0;
 
@@ -35,7 +35,7 @@ void level_table_add(struct buffer *out, const struct grading *grading, cell_wri
         html_add_element(out, "td", wording_choose(exercise->guarantees[guarantee].title));
         for (int level = 0; level < exercise->level_count; level++) {
             buffer_add_string(out, has_bit(levels, level) ? "<td>" : "");
-            if (cells[guarantee][level] != NULL) {
+            if (cells[guarantee][level] != nullptr) {
                 add_cell(out, grading, (size_t)(cells[guarantee][level] - rubric->criteria), context);
             }
         }

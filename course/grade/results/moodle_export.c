@@ -17,10 +17,10 @@ static const cJSON *find_graded(const cJSON *gradebook, const struct student_lis
         const struct student *student = &list->students[i];
         if (student->moodle_id == id) {
             const cJSON *line = gradebook_find(gradebook, student);
-            return has_points(gradebook, line) ? line : NULL;
+            return has_points(gradebook, line) ? line : nullptr;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The teacher's worksheet, with the points scaled to the assignment's maximum grade. */
@@ -28,9 +28,9 @@ static cJSON *fill_worksheet(const cJSON *gradebook, const struct student_list *
 {
     cJSON *sheet = cJSON_Duplicate(list->table, true);
 
-    for (cJSON *row = csv_first_row(sheet); row != NULL && !list->has_scale; row = row->next) {
+    for (cJSON *row = csv_first_row(sheet); row != nullptr && !list->has_scale; row = row->next) {
         const cJSON *line = find_graded(gradebook, list, worksheet_id(sheet, row));
-        if (line != NULL) {
+        if (line != nullptr) {
             double maximum = csv_number(sheet, row, MOODLE_MAXIMUM);
             double scale = maximum > 0 ? maximum / csv_number(gradebook, line, "most") : 1;
             csv_set(sheet, row, MOODLE_GRADE,
@@ -46,7 +46,7 @@ static cJSON *make_worksheet(const cJSON *gradebook, const struct student_list *
 {
     cJSON *sheet = csv_parse(_("Identifier,Full name,Grade,Maximum grade,Last modified (grade)"), ',');
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         if (gradebook_lacks_owner(gradebook, line, list) && gradebook_moodle_id(gradebook, line) == 0) {
             continue;
         }
@@ -63,7 +63,7 @@ static cJSON *make_worksheet(const cJSON *gradebook, const struct student_list *
 /* Moodle takes the text after the first underscore of a folder's name as the student's number. */
 static void add_pages(struct bundle *zip, const char *out, const char *name, unsigned long id)
 {
-    struct bundle pages = {0};
+    struct bundle pages = {};
 
     bundle_read(&pages, PATH_OF("%s/pages/%s", out, name),
                 PATH_OF("%.*s_%lu_assignsubmission_file_", (int)strcspn(name, "_"), name, id), 0);
@@ -78,9 +78,9 @@ static void add_pages(struct bundle *zip, const char *out, const char *name, uns
 static int write_feedback_zip(const cJSON *gradebook, const char *out, struct error *error)
 {
     const char *path = PATH_OF("%s/moodle-feedback.zip", out);
-    struct bundle zip = {0};
+    struct bundle zip = {};
 
-    for (const cJSON *line = csv_first_row(gradebook); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(gradebook); line != nullptr; line = line->next) {
         unsigned long id = gradebook_moodle_id(gradebook, line);
         if (id != 0 && has_points(gradebook, line)) {
             add_pages(&zip, out, csv_cell(gradebook, line, "name"), id);

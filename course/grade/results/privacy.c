@@ -10,7 +10,7 @@
 /* Appends a line to a file, unless the file has it already. */
 static int add_line(const char *path, const char *line, struct error *error)
 {
-    struct buffer content = {0};
+    struct buffer content = {};
     int code = 0;
 
     file_read(path, LIST_MAX, &content);
@@ -33,7 +33,7 @@ int privacy_ignore_results(const struct grading *grading, struct error *error)
     const char *path = PATH_OF("%s/.gitignore", grading->out);
     int code = path_exists(path) ? 0 : add_line(path, "/.gitignore", error);
 
-    for (const char *const *name = LIST_OF(LEDGER_RESULTS, LEDGER_EARLIER); code == 0 && *name != NULL;
+    for (const char *const *name = LIST_OF(LEDGER_RESULTS, LEDGER_EARLIER); code == 0 && *name != nullptr;
          name++) {
         code = add_line(path, PATH_OF("/%s", *name), error);
     }
@@ -45,7 +45,7 @@ int privacy_list_input(const struct grading *grading, const char *path, struct e
     const struct task *task = &grading->task;
     char absolute[PATH_MAX];
 
-    if (!task_has_writable_build(task) || realpath(path, absolute) == NULL ||
+    if (!task_has_writable_build(task) || realpath(path, absolute) == nullptr ||
         !path_is_below(absolute, task->top)) {
         return 0;
     }

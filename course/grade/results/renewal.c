@@ -30,20 +30,21 @@ void renewal_keep_extensions(const struct renewal *renewal, struct roster *roste
 {
     for (struct roster_row *row = roster->rows; row < roster->rows + roster->count; row++) {
         const cJSON *line = gradebook_find_earlier(renewal->earlier, row);
-        if (line != NULL && is_graded_other(renewal, line) && !was_late(renewal, line)) {
+        if (line != nullptr && is_graded_other(renewal, line) && !was_late(renewal, line)) {
             row->student.extension = NO_DEADLINE;
         }
     }
 }
 
-/* Returns what the new grade would take away from the student of `line`, or NULL. `grade` may be NULL. */
+/* Returns what the new grade would take away from the student of `line`, or nullptr. `grade` may be nullptr.
+ */
 static const char *find_loss(const struct renewal *renewal, const cJSON *line, const struct grading *grading,
                              const struct grade *grade)
 {
     const char *fingerprint = csv_cell(renewal->earlier, line, "fingerprint");
     double points = csv_number(renewal->earlier, line, "points");
 
-    if (grade == NULL || grade->state == GRADE_MISSING) {
+    if (grade == nullptr || grade->state == GRADE_MISSING) {
         return STRING_KEPT(_("the submission is no longer in %.100s"), path_name(grading->submissions));
     }
     if (!state_is_graded(grade->state)) {
@@ -60,21 +61,22 @@ static const char *find_loss(const struct renewal *renewal, const cJSON *line, c
     if (grade->points < points - ROUNDING) {
         return STRING_KEPT(_("the points would fall from %g to %g"), points, grade->points);
     }
-    return NULL;
+    return nullptr;
 }
 
 int renewal_check(const struct renewal *renewal, const struct grading *grading, const struct roster *roster,
                   const struct grade *grades, struct error *error)
 {
-    for (const cJSON *line = csv_first_row(renewal->earlier); line != NULL; line = line->next) {
-        const struct grade *grade = NULL;
+    for (const cJSON *line = csv_first_row(renewal->earlier); line != nullptr; line = line->next) {
+        const struct grade *grade = nullptr;
         for (size_t r = 0; r < roster->count; r++) {
             if (gradebook_find_earlier(renewal->earlier, &roster->rows[r]) == line) {
                 grade = &grades[r];
             }
         }
-        const char *loss = is_graded_other(renewal, line) ? find_loss(renewal, line, grading, grade) : NULL;
-        if (loss != NULL) {
+        const char *loss =
+            is_graded_other(renewal, line) ? find_loss(renewal, line, grading, grade) : nullptr;
+        if (loss != nullptr) {
             return error_set(error, ERROR_CONFIG,
                              "no grade was changed. %.80s: %.150s. Grade the whole class again, or choose "
                              "another --out",
@@ -86,10 +88,10 @@ int renewal_check(const struct renewal *renewal, const struct grading *grading, 
 
 const char *renewal_find_other(const struct renewal *renewal)
 {
-    for (const cJSON *line = csv_first_row(renewal->earlier); line != NULL; line = line->next) {
+    for (const cJSON *line = csv_first_row(renewal->earlier); line != nullptr; line = line->next) {
         if (is_graded_other(renewal, line)) {
             return csv_cell(renewal->earlier, line, "name");
         }
     }
-    return NULL;
+    return nullptr;
 }

@@ -19,7 +19,7 @@ void renewal_keep_extensions(const struct renewal *renewal, struct roster *roste
 int renewal_check(const struct renewal *renewal, const struct grading *grading, const struct roster *roster,
                   const struct grade *grades, struct error *error);
 
-/* The name of a student who has points in the earlier gradebook, and is not requested; or NULL. */
+/* The name of a student who has points in the earlier gradebook, and is not requested; or nullptr. */
 const char *renewal_find_other(const struct renewal *renewal);
 
 #endif

@@ -18,7 +18,7 @@ static void print_padded(const char *text, size_t width)
 
 static void print_wrapped(const char *text, int indent)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     wrap_text(&lines, text_of(text), (struct wrapping){(size_t)indent, (size_t)indent, LINE_WIDTH});
     printf("%*s%s\n", indent, "", buffer_string(&lines));
@@ -33,7 +33,7 @@ void screen_print_note(const char *text)
 
 const char *screen_name_of(const struct roster_row *row)
 {
-    bool has_name_of_file = row->submission != NULL && strcmp(row->name, row->submission->name) == 0;
+    bool has_name_of_file = row->submission != nullptr && strcmp(row->name, row->submission->name) == 0;
 
     return has_name_of_file ? roster_shown_name(row) : row->name;
 }
@@ -54,20 +54,22 @@ static void print_roster_line(const char *mark, const char *student, const char 
 
 static void print_roster_row(const struct roster_row *row)
 {
-    static const char *const marks[] = {
-        [MATCH_NONE] = " ", [MATCH_EXACT] = " ", [MATCH_SIMILAR] = "~", [MATCH_UNLISTED] = "+"};
+    static const char *const marks[] = {[MATCH_NONE] = " ",
+                                        [MATCH_EXACT] = " ",
+                                        [MATCH_SIMILAR] = "~",
+                                        [MATCH_UNLISTED] = "+"};
     const struct submission *submission = row->submission;
     time_t submitted = row->student.submitted;
     char time[DATE_TEXT_MAX] = "";
 
-    if (submitted == 0 && submission != NULL) {
+    if (submitted == 0 && submission != nullptr) {
         submitted = submission->submitted;
     }
     if (submitted != 0) {
         date_format(time, submitted);
     }
     const char *mark = row->problem[0] != '\0' ? "?" : marks[row->match];
-    const char *submission_name = submission != NULL ? submission->name : "-";
+    const char *submission_name = submission != nullptr ? submission->name : "-";
     print_roster_line(mark, row->student.name, row->student.group, submission_name, time);
 }
 
@@ -97,7 +99,7 @@ void screen_print_roster(const struct roster *roster)
 /* The levels of the default points, in the order of their marks. */
 static void print_ladder(const struct grading *grading)
 {
-    struct buffer line = {0};
+    struct buffer line = {};
 
     for (int level = 0; level < grading_level_count(grading); level++) {
         double most = grade_level_most(grading, level);
@@ -117,7 +119,7 @@ static void print_levels(const struct grading *grading)
     const struct rubric *rubric = &grading->rubric;
 
     for (int level = 0; level < exercise->level_count; level++) {
-        struct buffer line = {0};
+        struct buffer line = {};
         for (size_t c = 0; c < rubric->count; c++) {
             const struct criterion *criterion = &rubric->criteria[c];
             if (criterion->level == level && criterion->points > 0) {
@@ -157,9 +159,9 @@ void screen_print_criteria(const struct grading *grading)
 {
     if (grading->interface == INTERFACE_NODE) {
         putchar('\n');
-        if (grading->exercise.algorithm != NULL) {
+        if (grading->exercise.algorithm != nullptr) {
             print_wrapped(STRING_OF(_("Demanded algorithm: %s"), grading->exercise.algorithm), 2);
-        } else if (grading->exercise.default_algorithm != NULL) {
+        } else if (grading->exercise.default_algorithm != nullptr) {
             print_wrapped(
                 STRING_OF(_("These terms leave outputs optional, so some wrong programs pass. To demand "
                             "the outputs, add --algorithm %s."),

@@ -38,7 +38,7 @@ static void skip_brackets(const char **at, char opening, char closing)
 /* Goes back from `at` to just behind the last of the `ends`. */
 static const char *find_start(const struct source *source, const char *at, const char *ends)
 {
-    while (at > source->code.bytes && strchr(ends, at[-1]) == NULL) {
+    while (at > source->code.bytes && strchr(ends, at[-1]) == nullptr) {
         at--;
     }
     return at;
@@ -127,7 +127,7 @@ static bool names_all_calls(const struct source *source)
             return false;
         }
     }
-    return source_defines_node(source) && strstr(source->code.bytes, "this[") == NULL;
+    return source_defines_node(source) && strstr(source->code.bytes, "this[") == nullptr;
 }
 
 static void mark_uncalled(const struct source *source, struct functions *functions)
@@ -145,12 +145,12 @@ static void mark_uncalled(const struct source *source, struct functions *functio
 
 struct functions code_find_functions(const struct source *source)
 {
-    struct functions functions = {0};
+    struct functions functions = {};
     const char *rest = source->code.bytes;
 
     for (struct text token; (token = source_take_token(&rest)).length > 0;) {
         bool is_name = isalpha((unsigned char)token.bytes[0]) || token.bytes[0] == '_';
-        struct function function = {0};
+        struct function function = {};
         if (is_name && text_is(peek_token(rest), "(") && functions.count < FUNCTIONS_MAX &&
             (source->language == LANGUAGE_PYTHON ? read_indented : read_braced)(source, token, rest,
                                                                                 &function)) {

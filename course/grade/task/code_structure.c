@@ -29,7 +29,7 @@ static uint64_t number_name(struct names *names, enum space space, struct text n
     uint64_t key = random_mix(random_hash(name), space);
     uint64_t *number = table_get(&names->numbers, key);
 
-    if (number == NULL) {
+    if (number == nullptr) {
         number = memory_new(sizeof *number);
         *number = names->count++;
         table_put(&names->numbers, key, number);
@@ -89,7 +89,7 @@ static int compare_functions(const void *a, const void *b)
 
 static struct ranked_function rank_function(enum language language, struct text code)
 {
-    struct names names = {0};
+    struct names names = {};
     struct ranked_function ranked = {code, hash_code(&names, language, code, 0)};
 
     table_free(&names.numbers);
@@ -101,7 +101,7 @@ uint64_t code_structure(const struct source *source)
 {
     struct functions functions = code_find_functions(source);
     struct ranked_function *ranked = memory_new_zeroed(functions.count + 1, sizeof *ranked);
-    struct names names = {0};
+    struct names names = {};
     const char *rest = source->code.bytes;
     size_t count = 0;
     uint64_t hash = 0;

@@ -27,8 +27,8 @@ static void strip_html(char *code)
                         {"</div", '\n'}};
     const char *body = strstr(code, "<body");
 
-    for (const char *at = body != NULL ? body : code; *at != '\0';) {
-        bool is_tag = *at == '<' && strchr(at, '>') != NULL;
+    for (const char *at = body != nullptr ? body : code; *at != '\0';) {
+        bool is_tag = *at == '<' && strchr(at, '>') != nullptr;
         char plain = is_tag ? '\0' : *at;
         size_t length = 1;
         for (size_t i = 0; i < COUNT_OF(replacements); i++) {
@@ -57,7 +57,7 @@ static const char *with_usual_ending(const char *path)
     if (path_matches(basename(usual), "*.*.txt")) {
         usual[strlen(usual) - strlen(".txt")] = '\0';
     }
-    for (char *at = strrchr(basename(usual), '.'); at != NULL && *at != '\0'; at++) {
+    for (char *at = strrchr(basename(usual), '.'); at != nullptr && *at != '\0'; at++) {
         *at = (char)tolower((unsigned char)*at);
     }
     return symbol_of_string(usual)->string;
@@ -97,7 +97,7 @@ static void add_code(struct codes *codes, const struct bundle_file *file)
     const char *path = with_usual_ending(file->path);
     const char *inside = path + strcspn(path, "/"); /* the student's name means nothing */
     bool is_pasted =
-        file->origin != NULL && path_matches(file->origin, "*_assignsubmission_onlinetext*.html");
+        file->origin != nullptr && path_matches(file->origin, "*_assignsubmission_onlinetext*.html");
     struct code code = {file, {path, language_of(path), .is_aside = source_path_is_aside(inside)}};
 
     code.has_ending = code.source.language != LANGUAGE_UNKNOWN;
@@ -123,11 +123,11 @@ static void add_code(struct codes *codes, const struct bundle_file *file)
 
 struct codes codes_read(const struct bundle *files)
 {
-    struct codes codes = {0};
+    struct codes codes = {};
 
     for (size_t i = 0; i < files->count; i++) {
         const struct bundle_file *file = &files->files[i];
-        if (file->bytes.bytes != NULL && !path_matches(file->path, INSTALLED_FILES)) {
+        if (file->bytes.bytes != nullptr && !path_matches(file->path, INSTALLED_FILES)) {
             add_code(&codes, file);
         }
     }
@@ -145,7 +145,7 @@ void codes_free(struct codes *codes)
     }
     free(codes->pool.items);
     free(codes->items);
-    *codes = (struct codes){0};
+    *codes = (struct codes){};
 }
 
 /* ---- searching ---- */
@@ -156,7 +156,7 @@ bool code_matches(const struct code *code, const char *pattern)
     int status = regcomp(&expression, pattern, REG_EXTENDED | REG_NEWLINE | REG_NOSUB);
 
     assert(status == 0);
-    bool found = status == 0 && regexec(&expression, code->source.code.bytes, 0, NULL, 0) == 0;
+    bool found = status == 0 && regexec(&expression, code->source.code.bytes, 0, nullptr, 0) == 0;
     regfree(&expression);
     return found;
 }

@@ -11,8 +11,9 @@
 
 const char *interface_name(enum interface interface)
 {
-    static const char *const names[INTERFACES] = {
-        [INTERFACE_RULE] = "rule", [INTERFACE_NODE] = "node", [INTERFACE_SHORT] = "short"};
+    static const char *const names[INTERFACES] = {[INTERFACE_RULE] = "rule",
+                                                  [INTERFACE_NODE] = "node",
+                                                  [INTERFACE_SHORT] = "short"};
 
     return names[interface];
 }
@@ -96,33 +97,33 @@ static bool take_option(struct grade_options *options, int letter, const char *v
 
 int grading_read_options(struct grade_options *options, int argc, char **argv, struct error *error)
 {
-    static const struct option of_grade[] = {{"points", required_argument, NULL, 'p'},
-                                             {"solution", required_argument, NULL, 'S'},
-                                             {"out", required_argument, NULL, 'o'},
-                                             {"seed", required_argument, NULL, 's'},
-                                             {"interface", required_argument, NULL, 'i'},
-                                             {"algorithm", required_argument, NULL, 'A'},
-                                             {"up-to", required_argument, NULL, 'U'},
-                                             {"short", no_argument, NULL, 'H'},
-                                             {"level", required_argument, NULL, 'v'},
-                                             {"students", required_argument, NULL, 'l'},
-                                             {"skeleton", required_argument, NULL, 'k'},
-                                             {"due", required_argument, NULL, 'd'},
-                                             {"only", required_argument, NULL, 'O'},
-                                             {"jobs", required_argument, NULL, 'j'},
-                                             {"unsafe", no_argument, NULL, 'u'},
-                                             {"help", no_argument, NULL, 'h'},
-                                             {NULL}};
-    static const struct option of_handout[] = {{"points", required_argument, NULL, 'p'},
-                                               {"solution", required_argument, NULL, 'S'},
-                                               {"out", required_argument, NULL, 'o'},
-                                               {"seed", required_argument, NULL, 's'},
-                                               {"interface", required_argument, NULL, 'i'},
-                                               {"algorithm", required_argument, NULL, 'A'},
-                                               {"up-to", required_argument, NULL, 'U'},
-                                               {"language", required_argument, NULL, 'L'},
-                                               {"help", no_argument, NULL, 'h'},
-                                               {NULL}};
+    static const struct option of_grade[] = {{"points", required_argument, nullptr, 'p'},
+                                             {"solution", required_argument, nullptr, 'S'},
+                                             {"out", required_argument, nullptr, 'o'},
+                                             {"seed", required_argument, nullptr, 's'},
+                                             {"interface", required_argument, nullptr, 'i'},
+                                             {"algorithm", required_argument, nullptr, 'A'},
+                                             {"up-to", required_argument, nullptr, 'U'},
+                                             {"short", no_argument, nullptr, 'H'},
+                                             {"level", required_argument, nullptr, 'v'},
+                                             {"students", required_argument, nullptr, 'l'},
+                                             {"skeleton", required_argument, nullptr, 'k'},
+                                             {"due", required_argument, nullptr, 'd'},
+                                             {"only", required_argument, nullptr, 'O'},
+                                             {"jobs", required_argument, nullptr, 'j'},
+                                             {"unsafe", no_argument, nullptr, 'u'},
+                                             {"help", no_argument, nullptr, 'h'},
+                                             {nullptr}};
+    static const struct option of_handout[] = {{"points", required_argument, nullptr, 'p'},
+                                               {"solution", required_argument, nullptr, 'S'},
+                                               {"out", required_argument, nullptr, 'o'},
+                                               {"seed", required_argument, nullptr, 's'},
+                                               {"interface", required_argument, nullptr, 'i'},
+                                               {"algorithm", required_argument, nullptr, 'A'},
+                                               {"up-to", required_argument, nullptr, 'U'},
+                                               {"language", required_argument, nullptr, 'L'},
+                                               {"help", no_argument, nullptr, 'h'},
+                                               {nullptr}};
     const struct option *long_options = strcmp(argv[0], "handout") == 0 ? of_handout : of_grade;
 
     options->jobs = processors_available(JOBS_MAX);
@@ -130,7 +131,7 @@ int grading_read_options(struct grade_options *options, int argc, char **argv, s
     options->language = LANGUAGE_UNKNOWN;
     optind = opterr = 0;
     while (!options->help) {
-        int letter = getopt_long(argc, argv, "h", long_options, NULL);
+        int letter = getopt_long(argc, argv, "h", long_options, nullptr);
         if (letter == -1) {
             break;
         }
@@ -149,7 +150,7 @@ int grading_make_folders(struct grading *grading, const char *out, struct error 
     if (directory_make(out, "--out", error) != 0) {
         return ERROR_FILE;
     }
-    if (realpath(out, grading->out) == NULL || mkdtemp(scratch) == NULL) {
+    if (realpath(out, grading->out) == nullptr || mkdtemp(scratch) == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be written", scratch);
     }
     memcpy(grading->scratch, scratch, sizeof scratch);
@@ -176,6 +177,6 @@ bool grading_is_skeleton(const struct grading *grading, uint64_t fingerprint)
 void grading_close(struct grading *grading)
 {
     bundle_free(&grading->skeletons);
-    directory_remove(grading->scratch, NULL);
+    directory_remove(grading->scratch, nullptr);
     sandbox_close(&grading->sandbox);
 }

@@ -12,7 +12,7 @@
 #define JOBS_MAX 64
 
 struct grade_options {
-    /* Each is NULL if it is not given. */
+    /* Each is nullptr if it is not given. */
     const char *points, *students, *solution, *skeleton, *due, *only, *algorithm, *up_to, *level, *out;
 
     enum interface interface; /* INTERFACES if not given */
@@ -62,7 +62,7 @@ bool grading_is_skeleton(const struct grading *grading, uint64_t fingerprint);
 /* "rule", "node" or "short", as in --interface. */
 const char *interface_name(enum interface interface);
 
-/* The reverse. Returns INTERFACES for another name, and for NULL. */
+/* The reverse. Returns INTERFACES for another name, and for nullptr. */
 enum interface interface_find(const char *name);
 
 /* Removes `scratch`. */

@@ -9,17 +9,17 @@
 /* Appends the matching paths, relative to `top`. */
 static void add_matches(struct arguments *out, const char *top, struct text pattern)
 {
-    struct buffer escaped = {0};
-    glob_t found = {0};
+    struct buffer escaped = {};
+    glob_t found = {};
 
     for (const char *at = top; *at != '\0'; at++) {
-        if (strchr("*?[\\", *at) != NULL) {
+        if (strchr("*?[\\", *at) != nullptr) {
             buffer_add_char(&escaped, '\\');
         }
         buffer_add_char(&escaped, *at);
     }
     buffer_add_format(&escaped, "/%.*s", (int)pattern.length, pattern.bytes);
-    glob(buffer_string(&escaped), 0, NULL, &found);
+    glob(buffer_string(&escaped), 0, nullptr, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         arguments_add(out, LIST_OF(found.gl_pathv[i] + strlen(top) + 1));
     }
@@ -31,7 +31,7 @@ int kit_add(const struct grading *grading, const char *top, const char *patterns
             struct error *error)
 {
     const char *target = PATH_OF("%s/%s", KIT_OF(grading), place);
-    struct arguments copy = {0};
+    struct arguments copy = {};
 
     arguments_add(&copy,
                   LIST_OF("cp", "--recursive", "--dereference", "--parents", "--target-directory", target));
@@ -40,7 +40,7 @@ int kit_add(const struct grading *grading, const char *top, const char *patterns
     }
     struct subprocess cp = {copy.items, .folder = top, .errors = STREAM_DISCARDED};
     struct subprocess make_readable = {LIST_OF("chmod", "-R", "a+rX", KIT_OF(grading))};
-    bool is_copied = directory_make(target, "--out", NULL) == 0 && subprocess_run(&cp) == 0 &&
+    bool is_copied = directory_make(target, "--out", nullptr) == 0 && subprocess_run(&cp) == 0 &&
                      subprocess_run(&make_readable) == 0;
 
     arguments_free(&copy);
@@ -58,9 +58,9 @@ static bool copy_folder(const char *from, const char *to, const char *option)
 
 bool kit_lay_out_clone(const struct grading *grading, const struct result *result)
 {
-    directory_remove(BUILD_OF(result), NULL);
+    directory_remove(BUILD_OF(result), nullptr);
     bool is_complete =
-        directory_make(BUILD_OF(result), "--out", NULL) == 0 &&
+        directory_make(BUILD_OF(result), "--out", nullptr) == 0 &&
         copy_folder(KIT_OF(grading), CLONE_OF(result), "--symbolic-link") &&
         copy_folder(PATH_OF("%s/clone", result->work), CLONE_OF(result), "--remove-destination");
     kit_share_folder(grading, result, BUILD_OF(result));

@@ -37,25 +37,25 @@ const char *grade_forfeit(const struct grading *grading, const struct grade *gra
             improves = improves || (check->holds && !check->is_idle);
         }
     }
-    if (can_improve && !improves && (is_rule || grading->options.skeleton != NULL)) {
+    if (can_improve && !improves && (is_rule || grading->options.skeleton != nullptr)) {
         return _("No points: the rule keeps only guarantees that the skeleton already keeps. "
                  "They count as soon as it keeps one more.");
     }
-    return NULL;
+    return nullptr;
 }
 
 double grade_points_for(const struct grading *grading, const struct grade *grade, size_t criterion)
 {
     const struct check *check = &grade->result->checks[criterion];
     bool earned = grade->state == GRADE_TRIED && check->holds && !check->is_idle &&
-                  grade_forfeit(grading, grade) == NULL;
+                  grade_forfeit(grading, grade) == nullptr;
 
     return earned ? grading->rubric.criteria[criterion].points : 0;
 }
 
 double grade_default_points(const struct grading *grading, const struct grade *grade)
 {
-    bool counts = grade->state == GRADE_TRIED && grade_forfeit(grading, grade) == NULL;
+    bool counts = grade->state == GRADE_TRIED && grade_forfeit(grading, grade) == nullptr;
 
     return counts ? grading->rubric.default_points * ((double)grade->result->score.points / LADDER_POINTS)
                   : 0;
@@ -91,7 +91,7 @@ const char *grade_remark(const struct grading *grading, const struct grade *grad
     if (grading_is_skeleton(grading, result->fingerprint)) {
         return _("the unchanged skeleton");
     }
-    return grade_forfeit(grading, grade) != NULL ? _("does too little for any points") : "";
+    return grade_forfeit(grading, grade) != nullptr ? _("does too little for any points") : "";
 }
 
 struct grade grade_of(const struct grading *grading, const struct roster_row *row,
@@ -99,14 +99,14 @@ struct grade grade_of(const struct grading *grading, const struct roster_row *ro
 {
     static const struct result missing = {.state = GRADE_MISSING};
     const struct student *student = &row->student;
-    struct grade grade = {.row = row, .result = result != NULL ? result : &missing};
+    struct grade grade = {.row = row, .result = result != nullptr ? result : &missing};
 
     if (row->problem[0] != '\0') {
         return (struct grade){row, &missing, GRADE_REFUSED, .reason = row->problem};
     }
     grade.state = grade.result->state;
     grade.reason = grade.result->reason;
-    if (result != NULL) {
+    if (result != nullptr) {
         grade.submitted = student->submitted != 0 ? student->submitted : result->submitted;
     }
     /* Like --due, an extension includes its last minute. */
@@ -124,11 +124,13 @@ struct grade grade_of(const struct grading *grading, const struct roster_row *ro
 
 const char *grade_state_words(enum grade_state state)
 {
-    static const char *const words[] = {
-        [GRADE_PENDING] = N_("not graded"),         [GRADE_SLOW] = N_("not graded: timed out"),
-        [GRADE_REFUSED] = N_("not graded"),         [GRADE_MISSING] = N_("nothing was handed in"),
-        [GRADE_NO_RULE] = N_("no solution found"),  [GRADE_NO_PROGRAM] = N_("does not compile"),
-        [GRADE_STOPPED] = N_("fails while running")};
+    static const char *const words[] = {[GRADE_PENDING] = N_("not graded"),
+                                        [GRADE_SLOW] = N_("not graded: timed out"),
+                                        [GRADE_REFUSED] = N_("not graded"),
+                                        [GRADE_MISSING] = N_("nothing was handed in"),
+                                        [GRADE_NO_RULE] = N_("no solution found"),
+                                        [GRADE_NO_PROGRAM] = N_("does not compile"),
+                                        [GRADE_STOPPED] = N_("fails while running")};
 
     return state != GRADE_TRIED ? _(words[state]) : "";
 }

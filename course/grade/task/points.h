@@ -16,11 +16,11 @@ struct grade {
     double points;
 };
 
-/* `result` may be NULL. */
+/* `result` may be nullptr. */
 struct grade grade_of(const struct grading *grading, const struct roster_row *row,
                       const struct result *result);
 
-/* Returns why a program earns no points even for the guarantees that held, as a sentence; or NULL. */
+/* Returns why a program earns no points even for the guarantees that held, as a sentence; or nullptr. */
 const char *grade_forfeit(const struct grading *grading, const struct grade *grade);
 
 double grade_points_for(const struct grading *grading, const struct grade *grade, size_t criterion);

@@ -18,7 +18,7 @@ void skeletons_load(struct grading *grading);
 /* Adds the plain skeleton of a language, which does nothing in any task. There may be none. */
 void skeletons_add_plain(struct bundle *out, const struct grading *grading, enum language language);
 
-/* Returns NULL if the task cannot be solved in this language. */
+/* Returns nullptr if the task cannot be solved in this language. */
 const struct bundle_file *skeleton_in(const struct bundle *skeletons, enum language language);
 
 /* The name of a solution's file, such as "mutex.py". */

@@ -57,7 +57,7 @@ void solution_list_read_best(const struct exercise *exercise, struct bundle *out
 {
     char *list = utf8_from_file(PATH_OF("%s/%s", folder_of(exercise), algorithm_solutions_file(exercise)));
     struct text rest = text_of(list);
-    struct text chosen = {0};
+    struct text chosen = {};
 
     for (struct right_line line; take_right_line(&rest, &line);) {
         bool names_level = line.level.length > 0;
@@ -87,7 +87,7 @@ static uint64_t structure_of_files(struct bundle *files)
 
 static uint64_t structure_of(const struct exercise *exercise, struct text names)
 {
-    struct bundle files = {0};
+    struct bundle files = {};
 
     read_files(exercise, names, &files);
     return structure_of_files(&files);
@@ -97,13 +97,13 @@ static uint64_t structure_of(const struct exercise *exercise, struct text names)
 static bool is_solution_of_page(const char *path, uint64_t structure)
 {
     char *page = utf8_from_file(path);
-    const char *program = NULL;
-    struct bundle files = {0};
+    const char *program = nullptr;
+    struct bundle files = {};
 
-    for (const char *at = page; at != NULL && (at = strstr(at, PYTHON_FENCE)) != NULL; at = program) {
+    for (const char *at = page; at != nullptr && (at = strstr(at, PYTHON_FENCE)) != nullptr; at = program) {
         program = at + strlen(PYTHON_FENCE);
     }
-    if (program != NULL) {
+    if (program != nullptr) {
         bundle_add(&files, "tutorial.py", (struct text){program, strcspn(program, "`")});
     }
     free(page);
@@ -119,16 +119,16 @@ static const char *find_in_tutorial(const struct exercise *exercise, uint64_t st
             return path_name(pages[i]);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *find_in_list(const struct exercise *exercise, const char *path, uint64_t structure)
 {
     char *list = utf8_from_file(path);
     struct text rest = text_of(list);
-    const char *found = NULL;
+    const char *found = nullptr;
 
-    for (struct right_line line; found == NULL && take_right_line(&rest, &line);) {
+    for (struct right_line line; found == nullptr && take_right_line(&rest, &line);) {
         if (structure_of(exercise, line.files) == structure) {
             found = symbol_of(source_take_word(&line.files))->string;
         }
@@ -140,16 +140,16 @@ static const char *find_in_list(const struct exercise *exercise, const char *pat
 const char *solution_list_find(const struct exercise *exercise, uint64_t structure)
 {
     const char *folder = folder_of(exercise);
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, NULL, alphasort);
-    const char *found = NULL;
+    struct dirent **entries = nullptr;
+    int count = scandir(folder, &entries, nullptr, alphasort);
+    const char *found = nullptr;
 
     for (int i = 0; i < count; i++) {
-        if (found == NULL && path_matches(entries[i]->d_name, "solutions.txt solutions-*.txt")) {
+        if (found == nullptr && path_matches(entries[i]->d_name, "solutions.txt solutions-*.txt")) {
             found = find_in_list(exercise, PATH_OF("%s/%s", folder, entries[i]->d_name), structure);
         }
         free(entries[i]);
     }
     free(entries);
-    return found != NULL ? found : find_in_tutorial(exercise, structure);
+    return found != nullptr ? found : find_in_tutorial(exercise, structure);
 }

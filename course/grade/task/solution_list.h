@@ -10,7 +10,7 @@
 void solution_list_read_best(const struct exercise *exercise, struct bundle *out);
 
 /* Returns the main file of the solution with this structure (code_structure.h), as any list names it; or the
- * page of the tutorial that has it; or NULL. The result is a symbol's string. */
+ * page of the tutorial that has it; or nullptr. The result is a symbol's string. */
 const char *solution_list_find(const struct exercise *exercise, uint64_t structure);
 
 #endif

@@ -10,13 +10,14 @@
 
 #define SHARED_FOLDER "common/short/"
 
-/* Returns the rest of the path if it lies below the folder, which is empty or ends with a slash; else NULL.
+/* Returns the rest of the path if it lies below the folder, which is empty or ends with a slash; else
+ * nullptr.
  */
 static const char *find_below(struct text folder, const char *path)
 {
     bool is_below = strncmp(path, folder.bytes, folder.length) == 0;
 
-    return is_below && strstr(path + folder.length, "../") == NULL ? path + folder.length : NULL;
+    return is_below && strstr(path + folder.length, "../") == nullptr ? path + folder.length : nullptr;
 }
 
 /* With its last slash. */
@@ -33,7 +34,7 @@ static const char *name_java_rule(const struct chosen_source *main)
     const char *name = basename(main->name);
     struct text class = {name, strcspn(name, ".")};
 
-    if (source_find_definition(main->source, class) == NULL && main->source->definition_count > 0) {
+    if (source_find_definition(main->source, class) == nullptr && main->source->definition_count > 0) {
         class = main->source->definitions[0].name;
     }
     const char *path =
@@ -53,7 +54,7 @@ static const char *name_main(const struct grading *grading, const struct code *c
     if (language == LANGUAGE_C && grading->interface != INTERFACE_NODE) {
         return grading->task.rule_file;
     }
-    bool is_named_after_author = strchr(code->file->path, '/') == NULL;
+    bool is_named_after_author = strchr(code->file->path, '/') == nullptr;
     return code->has_ending && !is_named_after_author ? main->name : skeleton_name(grading, language);
 }
 
@@ -66,7 +67,7 @@ static void keep_own_headers(struct source_choice *choice)
     for (size_t i = 1; i < choice->count; i++) {
         const struct source *source = choice->items[i].source;
         const char *name = find_below(folder, source->path);
-        if (name != NULL && path_matches(name, "*.h")) {
+        if (name != nullptr && path_matches(name, "*.h")) {
             choice->items[count++] = (struct chosen_source){source, name};
         }
     }
@@ -81,7 +82,7 @@ static bool is_built_in_clone(const struct grading *grading, const struct code *
 static int copy_solution(const struct grading *grading, struct codes *codes, const struct code *main,
                          struct result *result, struct error *error)
 {
-    struct source_choice choice = {0};
+    struct source_choice choice = {};
 
     source_choice_add(&choice, &main->source);
     source_choice_complete(&choice, &codes->pool);
@@ -113,7 +114,7 @@ static int copy_libraries(const struct bundle *files, const struct code *main, c
     for (const struct bundle_file *file = files->files; file < files->files + files->count; file++) {
         const char *name = find_below(folder_of(main->file->path), file->path);
         bool is_library = strcmp(basename(file->path), "ordem.py") == 0 && file != main->file;
-        if (name != NULL && is_library && file->bytes.bytes != NULL &&
+        if (name != nullptr && is_library && file->bytes.bytes != nullptr &&
             path_write(PATH_OF("%s/rule/%s", result->work, name), file->bytes, error) != 0) {
             return ERROR_FILE;
         }
@@ -135,11 +136,11 @@ static bool find_clone(const struct codes *codes, const char *main, struct text 
     for (size_t i = 0; i < codes->count; i++) {
         const char *path = codes->items[i].source.path;
         const char *shared = strstr(path, "/" SHARED_FOLDER);
-        if (shared == NULL) {
+        if (shared == nullptr) {
             continue;
         }
         *root = (struct text){path, (size_t)(shared + 1 - path)};
-        if (find_below(*root, main) != NULL) {
+        if (find_below(*root, main) != nullptr) {
             return true;
         }
     }
@@ -171,10 +172,10 @@ static bool place_file(struct placement placement, const char *path, char place[
 {
     const char *below = find_below(placement.from, path);
 
-    if (below != NULL) {
+    if (below != nullptr) {
         path_format(place, "%.*s%s", (int)placement.to.length, placement.to.bytes, below);
     }
-    return below != NULL;
+    return below != nullptr;
 }
 
 /* Students edit the files beside the main file, and those of common/short/. The kit's other headers must
@@ -218,7 +219,7 @@ static int copy_clone(const struct grading *grading, const struct bundle *files,
     }
     for (const struct bundle_file *each = files->files; code == 0 && each < files->files + files->count;
          each++) {
-        if (path_matches(each->path, "*.inc *.inl *.def") && each->bytes.bytes != NULL) {
+        if (path_matches(each->path, "*.inc *.inl *.def") && each->bytes.bytes != nullptr) {
             code = add_to_clone(grading, result, placement, each->path, each->bytes, error);
         }
     }
@@ -254,7 +255,7 @@ int code_copy(const struct grading *grading, const struct bundle *files, struct 
 void code_copy_list(const struct result *result, const char *folder, struct arguments *out)
 {
     const char *main = PATH_OF("%s/%s", folder, result->main);
-    struct bundle files = {0};
+    struct bundle files = {};
 
     bundle_read(&files, PATH_OF("%s/rule", result->work), folder, 0);
     arguments_add(out, LIST_OF(main));

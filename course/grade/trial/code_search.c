@@ -29,7 +29,7 @@ enum clue {
 };
 
 struct candidate {
-    const struct code *code; /* NULL for none */
+    const struct code *code; /* nullptr for none */
     bool clues[CLUES];
     int depth; /* the number of folders above it */
 };
@@ -70,8 +70,8 @@ static bool is_in_task_folder(const struct grading *grading, const char *path)
     const char *folder = task->is_exercise ? task->name : task->folder;
     const char *form = grading->interface == INTERFACE_SHORT ? "short" : "rule";
 
-    return strstr(path, PATH_OF("/%s/%s", folder, basename(path))) != NULL ||
-           strstr(path, PATH_OF("/%s/%s/%s", folder, form, basename(path))) != NULL;
+    return strstr(path, PATH_OF("/%s/%s", folder, basename(path))) != nullptr ||
+           strstr(path, PATH_OF("/%s/%s/%s", folder, form, basename(path))) != nullptr;
 }
 
 /* A copy of the repository also has the starting points of all other tasks. */
@@ -80,7 +80,7 @@ static bool is_of_other_task(const struct grading *grading, const char *path)
     if (grading->interface == INTERFACE_SHORT) {
         return path_matches(path, SHORT_PROGRAMS) && !is_in_task_folder(grading, path);
     }
-    return path_matches(path, "*/exercises/*/skeleton/*") && strstr(path, grading->task.name) == NULL;
+    return path_matches(path, "*/exercises/*/skeleton/*") && strstr(path, grading->task.name) == nullptr;
 }
 
 static struct candidate examine(const struct grading *grading, const struct code *code)
@@ -89,23 +89,23 @@ static struct candidate examine(const struct grading *grading, const struct code
     const char *path = code->file->path;
     const char *inside = path + strcspn(path, "/"); /* the student's name is no clue */
     bool is_changed = !grading_is_skeleton(grading, code_fingerprint(&code->source));
-    bool is_in_handout = strstr(inside, PATH_OF("/%s.zip/", task->name)) != NULL;
+    bool is_in_handout = strstr(inside, PATH_OF("/%s.zip/", task->name)) != nullptr;
     /* A handout has skeletons in several languages. An unchanged one must not hide the student's file. */
     bool is_handout = !is_changed && (is_in_handout || grading->interface != INTERFACE_RULE ||
                                       code->source.language != LANGUAGE_C);
     bool is_other_skeleton = is_of_other_task(grading, inside);
-    struct candidate candidate = {0};
+    struct candidate candidate = {};
 
     candidate.clues[CLUE_LOOKS_RIGHT] = code_implements(code, grading->interface) ||
                                         (has_expected_name(grading, path) && !is_base_class(code));
     candidate.clues[CLUE_OWN_WORK] =
         !is_handout && !is_other_skeleton && !code->source.is_aside && !path_matches(inside, NO_SOLUTIONS);
     candidate.clues[CLUE_IN_TASK_FOLDER] = is_in_task_folder(grading, inside);
-    candidate.clues[CLUE_NAMES_TASK] = strcasestr(inside, task->name) != NULL;
+    candidate.clues[CLUE_NAMES_TASK] = strcasestr(inside, task->name) != nullptr;
     candidate.clues[CLUE_CHANGED] = is_changed;
     candidate.clues[CLUE_EXPECTED_NAME] = has_expected_name(grading, path);
     candidate.clues[CLUE_SOURCE_ENDING] = code->has_ending;
-    candidate.code = may_be_solution(grading, code, candidate.clues[CLUE_LOOKS_RIGHT]) ? code : NULL;
+    candidate.code = may_be_solution(grading, code, candidate.clues[CLUE_LOOKS_RIGHT]) ? code : nullptr;
     for (; *inside != '\0'; inside++) {
         candidate.depth += *inside == '/';
     }
@@ -138,22 +138,23 @@ static bool are_rivals(const struct candidate *a, const struct candidate *b)
     return is_same_work && b->clues[CLUE_LOOKS_RIGHT] && b->clues[CLUE_OWN_WORK] && b->clues[CLUE_CHANGED];
 }
 
-/* Returns the most likely file. Sets `rival` to a different one that is as likely, or to NULL. */
+/* Returns the most likely file. Sets `rival` to a different one that is as likely, or to nullptr. */
 static struct candidate choose(const struct grading *grading, const struct codes *codes,
                                const struct code **rival)
 {
-    struct candidate best = {0};
+    struct candidate best = {};
 
     for (size_t i = 0; i < codes->count; i++) {
         struct candidate candidate = examine(grading, &codes->items[i]);
-        if (candidate.code != NULL && (best.code == NULL || compare_candidates(&candidate, &best) > 0)) {
+        if (candidate.code != nullptr &&
+            (best.code == nullptr || compare_candidates(&candidate, &best) > 0)) {
             best = candidate;
         }
     }
-    *rival = NULL;
-    for (size_t i = 0; best.code != NULL && i < codes->count; i++) {
+    *rival = nullptr;
+    for (size_t i = 0; best.code != nullptr && i < codes->count; i++) {
         struct candidate candidate = examine(grading, &codes->items[i]);
-        if (candidate.code == NULL || !are_rivals(&best, &candidate)) {
+        if (candidate.code == nullptr || !are_rivals(&best, &candidate)) {
             continue;
         }
         bool replaces_skeleton =
@@ -171,8 +172,8 @@ static struct candidate choose(const struct grading *grading, const struct codes
 
 static void list_files(const struct grading *grading, const struct result *result, const struct bundle *files)
 {
-    struct buffer expected = {0};
-    struct buffer text = {0};
+    struct buffer expected = {};
+    struct buffer text = {};
 
     for (size_t i = 0; i < grading->skeletons.count; i++) {
         buffer_add_format(&expected, "%s%s", i > 0 ? " / " : "", grading->skeletons.files[i].path);
@@ -186,17 +187,18 @@ static void list_files(const struct grading *grading, const struct result *resul
         const struct bundle_file *file = &files->files[i];
         text_make_printable(file->path);
         buffer_add_format(&text, "  %s%s\n", file->path,
-                          file->bytes.bytes == NULL ? _(" (unreadable: damaged, too large or a link)") : "");
+                          file->bytes.bytes == nullptr ? _(" (unreadable: damaged, too large or a link)")
+                                                       : "");
     }
     if (files->count > LISTED_MAX) {
         buffer_add_string(&text, "  …\n");
     }
-    path_write(PATH_OF("%s/details", result->work), buffer_text(&text), NULL);
+    path_write(PATH_OF("%s/details", result->work), buffer_text(&text), nullptr);
     buffer_free(&expected);
     buffer_free(&text);
 }
 
-/* Returns a file that this machine cannot read and that may be, or contain, the solution; or NULL. */
+/* Returns a file that this machine cannot read and that may be, or contain, the solution; or nullptr. */
 static const struct bundle_file *find_unsupported(const struct bundle *files, bool has_solution)
 {
     for (size_t i = 0; i < files->count; i++) {
@@ -206,7 +208,7 @@ static const struct bundle_file *find_unsupported(const struct bundle *files, bo
             return file;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static enum interface other_interface(const struct grading *grading)
@@ -232,22 +234,22 @@ static bool has_other_interface(const struct grading *grading, const struct code
 static void find_refusal(const struct grading *grading, const struct bundle *files, const struct codes *codes,
                          const struct candidate *best, const struct code *rival, struct result *result)
 {
-    bool has_solution = best->code != NULL && best->clues[CLUE_LOOKS_RIGHT] && best->clues[CLUE_CHANGED];
+    bool has_solution = best->code != nullptr && best->clues[CLUE_LOOKS_RIGHT] && best->clues[CLUE_CHANGED];
     const struct bundle_file *unsupported = find_unsupported(files, has_solution);
 
-    if (unsupported != NULL) {
+    if (unsupported != nullptr) {
         snprintf(result->reason, sizeof result->reason,
                  _("%.150s has a password, an unknown format or no permission to read. Unpack it yourself"),
                  unsupported->path);
     } else if (files->is_full && !has_solution) {
         snprintf(result->reason, sizeof result->reason, "%s",
                  _("the submission has more than 1 GiB or 100000 files. Unpack its code yourself"));
-    } else if (grading->interface != INTERFACE_SHORT && best->code != NULL &&
+    } else if (grading->interface != INTERFACE_SHORT && best->code != nullptr &&
                code_implements(best->code, INTERFACE_SHORT)) {
         snprintf(result->reason, sizeof result->reason,
                  _("%.150s is a short program. Grade it with its part, --short and another --out"),
                  best->code->file->path);
-    } else if (has_solution && rival != NULL) {
+    } else if (has_solution && rival != nullptr) {
         snprintf(result->reason, sizeof result->reason,
                  _("both %.150s and %.150s look like the solution. Remove one"), best->code->file->path,
                  rival->file->path);
@@ -262,7 +264,7 @@ static void find_refusal(const struct grading *grading, const struct bundle *fil
 
 void code_collect(const struct grading *grading, struct result *result)
 {
-    struct bundle files = {0};
+    struct bundle files = {};
     const struct code *rival;
     struct error error;
 
@@ -272,7 +274,7 @@ void code_collect(const struct grading *grading, struct result *result)
     find_refusal(grading, &files, &codes, &best, rival, result);
     if (result->reason[0] != '\0') {
         result->state = GRADE_REFUSED;
-    } else if (best.code == NULL || (rival != NULL && !best.clues[CLUE_LOOKS_RIGHT])) {
+    } else if (best.code == nullptr || (rival != nullptr && !best.clues[CLUE_LOOKS_RIGHT])) {
         list_files(grading, result, &files);
         result->state = GRADE_NO_RULE;
     } else if (code_copy(grading, &files, &codes, best.code, result, &error) != 0) {

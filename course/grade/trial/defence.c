@@ -45,7 +45,7 @@ static void add_run(struct buffer *out, const struct question *question)
         if (line->kind == LINE_STEP) {
             buffer_add_string(out, line == asked ? "<tr class=\"asked\">" : "<tr>");
             html_add_element(out, "td", line->number);
-            html_add_element(out, "td", line->time != NULL ? line->time : "");
+            html_add_element(out, "td", line->time != nullptr ? line->time : "");
             html_add_element(out, "td", node_name(story->journal[line->first].node));
             buffer_add_string(out, "<td>");
             html_add_element(out, "span", line->text);
@@ -101,7 +101,7 @@ static void add_contrast(struct buffer *out, struct contrast contrast)
 
 /* ---- the lines that ran ---- */
 
-/* Repeats the events that the step's node has got since its start. Returns NULL after a fatal error. */
+/* Repeats the events that the step's node has got since its start. Returns nullptr after a fatal error. */
 static const struct reaction *trace_step(struct harness *harness, const struct story *story, size_t step)
 {
     struct node_event *events = memory_new_zeroed(step + 1, sizeof *events);
@@ -109,7 +109,7 @@ static const struct reaction *trace_step(struct harness *harness, const struct s
     size_t count = 0;
 
     for (const struct happening *at = story->journal; at <= story->journal + step; at++) {
-        if (at->kind == HAPPENED_MOVE && at->node == node && at->event.content != NULL) {
+        if (at->kind == HAPPENED_MOVE && at->node == node && at->event.content != nullptr) {
             count = at->event.kind == ON_START ? 0 : count;
             events[count++] = at->event;
         }
@@ -180,9 +180,9 @@ static struct text find_handler(const char *code, enum node_event_kind event)
                                            [ON_REQUEST] = {"on_request(", "onRequest("}};
     const char *start = strstr(code, names[event][0]);
 
-    start = start != NULL ? start : strstr(code, names[event][1]);
+    start = start != nullptr ? start : strstr(code, names[event][1]);
     int depth = 0;
-    for (const char *at = start; at != NULL && *at != '\0'; at++) {
+    for (const char *at = start; at != nullptr && *at != '\0'; at++) {
         depth += (*at == '{') - (*at == '}');
         if (*at == '}' && depth == 0) {
             return (struct text){start, (size_t)(at + 1 - start)};
@@ -229,7 +229,7 @@ static void add_step_code(struct buffer *out, const struct solution *solution, c
 {
     for (size_t i = 0; i < solution->file_count; i++) {
         char *code = utf8_from_file(solution->files[i].path);
-        if (code != NULL) {
+        if (code != nullptr) {
             struct text part = names_lines(traced) ? (struct text){code, 0} : find_handler(code, event);
             add_lines(out, solution->files[i].name, code, traced, part);
         }
@@ -243,7 +243,7 @@ static void add_all_code(struct buffer *out, const struct solution *solution)
 
     for (size_t i = 0; i < solution->file_count; i++) {
         char *code = utf8_from_file(solution->files[i].path);
-        if (code != NULL) {
+        if (code != nullptr) {
             add_lines(out, solution->files[i].name, code, &no_lines, text_of(code));
         }
         free(code);
@@ -256,7 +256,7 @@ static const char *word_question(const struct question *question, size_t number)
 {
     const struct story_line *asked = question->asked;
 
-    if (asked == NULL) {
+    if (asked == nullptr) {
         return STRING_KEPT(_("Question %zu: in which step should a node have acted otherwise, and how?"),
                            number);
     }
@@ -274,7 +274,7 @@ static void add_answer(struct buffer *out, struct harness *harness, const struct
     const struct story *story = &question->story;
     const struct story_line *asked = question->asked;
 
-    if (asked == NULL) {
+    if (asked == nullptr) {
         html_add_element(
             out, "p",
             _("The lab cannot tell which step it is. Let the student follow the run in the program "
@@ -282,11 +282,11 @@ static void add_answer(struct buffer *out, struct harness *harness, const struct
         return;
     }
     add_actions(out, story, asked);
-    if (question->contrast.message != NULL) {
+    if (question->contrast.message != nullptr) {
         add_contrast(out, question->contrast);
     }
     const struct reaction *traced = trace_step(harness, story, asked->first);
-    if (traced != NULL) {
+    if (traced != nullptr) {
         add_step_code(out, harness->host.solution, traced, story->journal[asked->first].event.kind);
     }
 }
@@ -312,7 +312,7 @@ static void add_question(struct buffer *out, struct harness *harness, const stru
 void defence_add_questions(struct buffer *out, struct evaluation *evaluation, uint64_t seed)
 {
     struct harness *harness = &evaluation->harness;
-    struct question questions[QUESTIONS_MAX] = {0};
+    struct question questions[QUESTIONS_MAX] = {};
     size_t count = defence_choose_questions(evaluation, seed, questions);
 
     if (count > 0 && !harness_has_fatal_error(harness)) {

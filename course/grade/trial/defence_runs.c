@@ -126,7 +126,7 @@ static void play_run(struct chooser *chooser, size_t run)
         }
         const struct node_state *state = world->nodes[move.node].memory.state;
         world_take(world, move);
-        if (world->reaction != NULL && !world->was_tick && !world_has_stopped(world)) {
+        if (world->reaction != nullptr && !world->was_tick && !world_has_stopped(world)) {
             note_step(chooser, run, state);
         }
     }
@@ -165,7 +165,7 @@ static bool leads_to(struct chooser *chooser, const struct trace *trace, const s
             return false;
         }
     }
-    return world->reaction != NULL && step_outcome(world->reaction) == step->outcome &&
+    return world->reaction != nullptr && step_outcome(world->reaction) == step->outcome &&
            !world_has_stopped(world);
 }
 
@@ -194,7 +194,7 @@ static struct contrast find_contrast(struct chooser *chooser, const struct step 
 
 static bool compares(struct chooser *chooser, const struct step *step)
 {
-    return find_contrast(chooser, step).message != NULL;
+    return find_contrast(chooser, step).message != nullptr;
 }
 
 /* Each outcome of each event has the same chance, however rare it is in the runs. */
@@ -212,12 +212,12 @@ static const struct step *draw_step(struct chooser *chooser)
 static int rate(struct chooser *chooser, const struct step *step, const struct trace *run,
                 const struct step *earlier)
 {
-    bool is_new_type = earlier == NULL || step->type != earlier->type;
+    bool is_new_type = earlier == nullptr || step->type != earlier->type;
     bool is_new = is_new_type || step->outcome != earlier->outcome;
     bool is_comparison = compares(chooser, step);
     int length = 0;
 
-    if ((step->outcome == 0 && (earlier == NULL || !decides(chooser, step))) ||
+    if ((step->outcome == 0 && (earlier == nullptr || !decides(chooser, step))) ||
         (!is_new && (!is_comparison || step->state == earlier->state))) {
         return 0;
     }
@@ -231,7 +231,7 @@ static int rate(struct chooser *chooser, const struct step *step, const struct t
 
 static const struct story_line *find_last_step(const struct story *story)
 {
-    const struct story_line *last = NULL;
+    const struct story_line *last = nullptr;
 
     for (size_t i = 0; i < story->part_count; i++) {
         last = story->parts[i].kind == LINE_STEP ? &story->parts[i] : last;
@@ -239,13 +239,13 @@ static const struct story_line *find_last_step(const struct story *story)
     return last;
 }
 
-/* Returns false if no step is worth a question. `earlier` may be NULL, and may be `asked`. */
+/* Returns false if no step is worth a question. `earlier` may be nullptr, and may be `asked`. */
 static bool ask_at_random(struct chooser *chooser, const struct step *earlier, struct question *question,
                           struct step *asked)
 {
-    const struct step *best = NULL;
-    struct trace best_run = {0};
-    struct trace run = {0};
+    const struct step *best = nullptr;
+    struct trace best_run = {};
+    struct trace run = {};
     int best_rating = 0;
 
     for (int try = 0; try < TRIES; try++) {
@@ -258,7 +258,7 @@ static bool ask_at_random(struct chooser *chooser, const struct step *earlier, s
             trace_copy(&best_run, &run);
         }
     }
-    if (best != NULL) {
+    if (best != nullptr) {
         story_tell(chooser->harness, &best_run, NO_ERROR, STORY_FULL, &question->story);
         question->asked = find_last_step(&question->story);
         question->contrast = find_contrast(chooser, best);
@@ -266,7 +266,7 @@ static bool ask_at_random(struct chooser *chooser, const struct step *earlier, s
     }
     trace_free(&best_run);
     trace_free(&run);
-    return best != NULL;
+    return best != nullptr;
 }
 
 /* ---- a question from the failing run ---- */
@@ -275,16 +275,16 @@ static bool ask_at_random(struct chooser *chooser, const struct step *earlier, s
  * each is that of its line. */
 static struct steps list_told_steps(struct harness *harness, const struct story *story)
 {
-    const struct node_state *states[NODES_MAX] = {0};
-    struct steps steps = {0};
+    const struct node_state *states[NODES_MAX] = {};
+    struct steps steps = {};
     size_t line = 0;
 
     for (size_t i = 0; i < story->journal_count; i++) {
         const struct happening *entry = &story->journal[i];
-        if (entry->kind != HAPPENED_MOVE || entry->event.content == NULL) {
+        if (entry->kind != HAPPENED_MOVE || entry->event.content == nullptr) {
             continue;
         }
-        states[entry->node] = entry->event.kind == ON_START ? NULL : states[entry->node];
+        states[entry->node] = entry->event.kind == ON_START ? nullptr : states[entry->node];
         struct step step = step_take(harness, entry->node, &states[entry->node], entry->event);
         while (line < story->part_count &&
                (story->parts[line].kind != LINE_STEP || story->parts[line].first < i)) {
@@ -298,7 +298,7 @@ static struct steps list_told_steps(struct harness *harness, const struct story 
     return steps;
 }
 
-/* The step that sent the message which `receiver` gets, or NULL. */
+/* The step that sent the message which `receiver` gets, or nullptr. */
 static const struct step *find_sender(const struct story *story, const struct steps *steps,
                                       const struct step *receiver)
 {
@@ -313,10 +313,10 @@ static const struct step *find_sender(const struct story *story, const struct st
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* The last step before `end` in which the node compares, or NULL. */
+/* The last step before `end` in which the node compares, or nullptr. */
 static const struct step *find_comparison(struct chooser *chooser, const struct step *first,
                                           const struct step *end, bool must_act)
 {
@@ -326,7 +326,7 @@ static const struct step *find_comparison(struct chooser *chooser, const struct 
             return step;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* True if the node has got a request before this step, and has given no output since. */
@@ -366,8 +366,8 @@ static bool only_replies(const struct story *story, const struct step *step)
     return replies;
 }
 
-/* The last step in which a node gives way although its own client waits, whatever the message says; or NULL.
- * Such a message has another outcome in other runs, so a comparison is probably missing here. */
+/* The last step in which a node gives way although its own client waits, whatever the message says; or
+ * nullptr. Such a message has another outcome in other runs, so a comparison is probably missing here. */
 static const struct step *find_blind_reply(struct chooser *chooser, const struct story *story,
                                            const struct steps *steps)
 {
@@ -378,7 +378,7 @@ static const struct step *find_blind_reply(struct chooser *chooser, const struct
             return step;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The last step of a run that breaks safety usually only shows the damage, as when a second client enters.
@@ -389,27 +389,28 @@ static const struct step *find_unsafe_choice(struct chooser *chooser, const stru
     const struct step *last = &steps->items[steps->count - 1];
     const struct step *sender = find_sender(story, steps, last);
 
-    if (sender != NULL && compares(chooser, sender)) {
+    if (sender != nullptr && compares(chooser, sender)) {
         return sender;
     }
     const struct step *blind_reply = find_blind_reply(chooser, story, steps);
-    if (blind_reply != NULL) {
+    if (blind_reply != nullptr) {
         return blind_reply;
     }
     bool last_compares = compares(chooser, last);
-    bool was_sent_by_choice = sender != NULL && sender->event.kind != ON_MESSAGE && decides(chooser, sender);
+    bool was_sent_by_choice =
+        sender != nullptr && sender->event.kind != ON_MESSAGE && decides(chooser, sender);
     if (was_sent_by_choice && !last_compares) { /* as when a release sends replies that it does not owe */
         return sender;
     }
     const struct step *comparison = find_comparison(chooser, steps->items, last, true);
-    if (comparison != NULL) {
+    if (comparison != nullptr) {
         return comparison;
     }
-    return last_compares ? last : NULL;
+    return last_compares ? last : nullptr;
 }
 
 /* The last step at which a node could have avoided the failure, as far as the program's other runs show a
- * choice there; or NULL. A lack of progress is likely to come from the last comparison. */
+ * choice there; or nullptr. A lack of progress is likely to come from the last comparison. */
 static const struct step *find_decisive(struct chooser *chooser, const struct story *story,
                                         const struct steps *steps, int guarantee)
 {
@@ -440,7 +441,7 @@ static bool ask_about_failure(struct chooser *chooser, const struct evaluation *
     struct steps steps = list_told_steps(chooser->harness, story);
     if (steps.count > 0) {
         const struct step *decisive = find_decisive(chooser, story, &steps, guarantee);
-        if (decisive != NULL) {
+        if (decisive != nullptr) {
             *asked = *decisive;
             question->asked = &story->parts[asked->index];
             question->contrast = find_contrast(chooser, asked);
@@ -477,7 +478,7 @@ size_t defence_choose_questions(struct evaluation *evaluation, uint64_t seed,
     }
     if (has_acted(&chooser.steps)) {
         count += ask_about_failure(&chooser, evaluation, &questions[0], &asked);
-        const struct step *earlier = questions[0].asked != NULL ? &asked : NULL;
+        const struct step *earlier = questions[0].asked != nullptr ? &asked : nullptr;
         while (count < QUESTIONS_MAX && ask_at_random(&chooser, earlier, &questions[count], &asked)) {
             earlier = &asked;
             count++;

@@ -10,7 +10,7 @@
 
 struct question {
     struct story story;
-    const struct story_line *asked; /* a step of the story; NULL if the student must find it */
+    const struct story_line *asked; /* a step of the story; nullptr if the student must find it */
     bool is_of_failure;             /* the story is the program's failing run */
     struct contrast contrast;
 };

@@ -16,7 +16,7 @@ static uint64_t member_for(uint64_t hash)
 /* A refusal often has the type of a consent, as in {"type":"vote","granted":false}. */
 static bool is_refusal(const struct node_action *action)
 {
-    return action->kind == NODE_SENDS && strstr(action->body->string, ":false") != NULL;
+    return action->kind == NODE_SENDS && strstr(action->body->string, ":false") != nullptr;
 }
 
 /* A refusal is a kind of its own, and so is a second output. */
@@ -36,7 +36,7 @@ uint64_t step_outcome(const struct reaction *reaction)
 
 static uint64_t type_of(struct node_event event)
 {
-    const struct symbol *type = event.kind == ON_TIMER ? event.content : NULL;
+    const struct symbol *type = event.kind == ON_TIMER ? event.content : nullptr;
 
     if (event.kind == ON_MESSAGE || event.kind == ON_REQUEST) {
         type = body_string(body_member(symbol_text(event.content), "type"));
@@ -63,8 +63,8 @@ size_t steps_count_alike(const struct steps *steps, const struct step *step, boo
     return count;
 }
 
-/* Returns the reaction if it has another outcome than the step, and else NULL. No run need have this event in
- * this state, so an exception does not count. */
+/* Returns the reaction if it has another outcome than the step, and else nullptr. No run need have this event
+ * in this state, so an exception does not count. */
 static const struct reaction *find_difference(struct harness *harness, const struct step *step,
                                               const struct node_state *state, struct node_event event)
 {
@@ -72,10 +72,10 @@ static const struct reaction *find_difference(struct harness *harness, const str
 
     for (size_t i = 0; i < reaction->count; i++) {
         if (reaction->actions[i].kind == NODE_FAILS) {
-            return NULL;
+            return nullptr;
         }
     }
-    return step_outcome(reaction) != step->outcome ? reaction : NULL;
+    return step_outcome(reaction) != step->outcome ? reaction : nullptr;
 }
 
 static bool depends_on_state(const struct steps *steps, struct harness *harness, const struct step *step)
@@ -86,7 +86,7 @@ static bool depends_on_state(const struct steps *steps, struct harness *harness,
         const struct step *other = &steps->items[i];
         if (other->type == step->type && other->node == step->node) {
             trials++;
-            if (find_difference(harness, step, other->state, step->event) != NULL) {
+            if (find_difference(harness, step, other->state, step->event) != nullptr) {
                 return true;
             }
         }
@@ -126,8 +126,8 @@ static void try_message(struct search *search, const struct symbol *message)
     search->trials++;
     event.content = message;
     const struct reaction *reaction = find_difference(search->harness, step, step->state, event);
-    if (reaction != NULL &&
-        (best == NULL || count_differing_bytes(own, message) < count_differing_bytes(own, best))) {
+    if (reaction != nullptr &&
+        (best == nullptr || count_differing_bytes(own, message) < count_differing_bytes(own, best))) {
         search->best = (struct contrast){message, reaction};
     }
 }
@@ -141,9 +141,9 @@ static void try_lower_numbers(struct search *search)
     int64_t number;
 
     for (struct text token; (token = source_take_token(&rest)).length > 0;) {
-        if (strchr(":,[", token.bytes > json ? token.bytes[-1] : ' ') != NULL &&
+        if (strchr(":,[", token.bytes > json ? token.bytes[-1] : ' ') != nullptr &&
             text_to_int(token, 1, INT64_MAX, &number)) {
-            struct buffer changed = {0};
+            struct buffer changed = {};
             buffer_add(&changed, json, (size_t)(token.bytes - json));
             buffer_add_int(&changed, number - 1);
             buffer_add_string(&changed, rest);
@@ -165,11 +165,11 @@ struct contrast steps_find_contrast(const struct steps *steps, struct harness *h
             try_message(&search, other->event.content);
         }
     }
-    if (search.best.message == NULL) {
+    if (search.best.message == nullptr) {
         search.trials = 0;
         try_lower_numbers(&search);
     }
     hash_set_free(&search.tried);
-    bool compares = search.best.message != NULL && depends_on_state(steps, harness, step);
-    return compares ? search.best : (struct contrast){0};
+    bool compares = search.best.message != nullptr && depends_on_state(steps, harness, step);
+    return compares ? search.best : (struct contrast){};
 }

@@ -21,7 +21,7 @@ struct steps {
 
 /* Another message, with which a step would have had another outcome. */
 struct contrast {
-    const struct symbol *message; /* NULL if there is none */
+    const struct symbol *message; /* nullptr if there is none */
     const struct reaction *reaction;
 };
 

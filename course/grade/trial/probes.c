@@ -26,10 +26,10 @@ static bool is_used(const struct batch *batch, enum language language)
 static void add_probe(const struct grading *grading, enum language language, struct submissions *probes)
 {
     const char *folder = PATH_OF("%s/%s", grading->scratch, language_folder(language));
-    struct bundle skeleton = {0};
+    struct bundle skeleton = {};
 
     skeletons_add_plain(&skeleton, grading, language);
-    bundle_write_folder(&skeleton, folder, NULL);
+    bundle_write_folder(&skeleton, folder, nullptr);
     submissions_add(probes, folder);
     bundle_free(&skeleton);
 }
@@ -56,7 +56,7 @@ static void refuse_language(struct batch *batch, enum language language, const s
 void probe_languages(struct grading *grading, struct batch *batch)
 {
     struct batch probes = batch_new(grading, LANGUAGE_UNKNOWN, "probe");
-    struct submissions skeletons = {0};
+    struct submissions skeletons = {};
     enum language languages[LANGUAGE_UNKNOWN];
 
     for (enum language language = 0; language < LANGUAGE_UNKNOWN; language++) {

@@ -28,7 +28,7 @@ static void add_without_scratch(struct buffer *out, const char *text, const stru
 {
     const char *folder = PATH_OF("%s/rule/", result->work);
 
-    for (const char *found; (found = strstr(text, folder)) != NULL; text = found + strlen(folder)) {
+    for (const char *found; (found = strstr(text, folder)) != nullptr; text = found + strlen(folder)) {
         buffer_add(out, text, (size_t)(found - text));
     }
     buffer_add_string(out, text);
@@ -39,12 +39,12 @@ static void take_fatal_error(struct result *result, struct fatal_error *fatal_er
                              enum grade_state if_student)
 {
     const char *output = buffer_string(&fatal_error->details);
-    struct buffer details = {0};
+    struct buffer details = {};
 
     add_without_scratch(&details, fatal_error->error.words, result);
     buffer_add_char(&details, '\n');
     add_without_scratch(&details, output, result);
-    path_write(PATH_OF("%s/details", result->work), buffer_text(&details), NULL);
+    path_write(PATH_OF("%s/details", result->work), buffer_text(&details), nullptr);
     buffer_free(&details);
 
     if (fatal_error->blame == BLAME_WAITING) {
@@ -69,11 +69,11 @@ static bool build(const struct grading *grading, struct result *result, struct s
 {
     const char *kit = symbol_of_string(KIT_OF(grading))->string;
     const char *folder = symbol_of_string(PATH_OF("%s/build", result->work))->string;
-    struct arguments files = {0};
-    struct fatal_error fatal_error = {0};
+    struct arguments files = {};
+    struct fatal_error fatal_error = {};
 
-    directory_remove(folder, NULL);
-    directory_make(PATH_OF("%s/classes", folder), "--out", NULL);
+    directory_remove(folder, nullptr);
+    directory_make(PATH_OF("%s/classes", folder), "--out", nullptr);
     kit_share_folder(grading, result, folder);
     code_copy_list(result, PATH_OF("%s/rule", result->work), &files);
     const char *classes = symbol_of_string(PATH_OF("%s/classes", kit))->string;
@@ -116,7 +116,7 @@ static bool is_idle_at(const struct exercise *exercise, const struct level_resul
 /* `lab try` finds the neighbours of a file by itself, but not the other packages of a Java project. */
 static void add_own_files(struct buffer *out, const struct result *result)
 {
-    const char *name = strchr(result->main, '/') != NULL ? "src" : result->main;
+    const char *name = strchr(result->main, '/') != nullptr ? "src" : result->main;
 
     buffer_add_char(out, ' ');
     argument_quote(name, out);
@@ -127,8 +127,8 @@ static void add_story(const struct grading *grading, const struct result *result
 {
     const struct exercise *exercise = &grading->exercise;
     const struct counterexample *counterexample = &evaluation->levels[level].counterexamples[guarantee];
-    struct story story = {0};
-    struct buffer text = {0};
+    struct story story = {};
+    struct buffer text = {};
 
     story_tell(&evaluation->harness, &counterexample->trace, guarantee, STORY_SHORT, &story);
     buffer_add_format(&text, "✗ %s\n\n%s\n", buffer_string(&story.headline), buffer_string(&story.lines));
@@ -137,10 +137,10 @@ static void add_story(const struct grading *grading, const struct result *result
     }
     buffer_add_format(&text, "%s\n  ./lab try", _("To repeat this run, in the folder of the handout:"));
     add_own_files(&text, result);
-    if (exercise->algorithm != NULL) {
+    if (exercise->algorithm != nullptr) {
         buffer_add_format(&text, " --algorithm %s", exercise->algorithm);
     }
-    if (grading->rubric.last_level != NULL) {
+    if (grading->rubric.last_level != nullptr) {
         buffer_add_format(&text, " --up-to %s", grading->rubric.last_level);
     }
     buffer_add_format(&text, " --seed %" PRId64 " --level %s --guarantee %s\n", grading->options.seed,
@@ -186,7 +186,7 @@ static bool take_findings(const struct grading *grading, struct result *result, 
 {
     cJSON *findings = cJSON_CreateObject();
     cJSON *stories = cJSON_AddObjectToObject(findings, "guarantees");
-    struct buffer text = {0};
+    struct buffer text = {};
     unsigned told = 0;
 
     for (size_t c = 0; c < grading->rubric.count; c++) {
@@ -215,7 +215,7 @@ static bool take_findings(const struct grading *grading, struct result *result, 
         take_costs(result, &evaluation->costs);
     }
     document_write(&text, findings);
-    bool is_saved = path_write(PATH_OF("%s/found", result->work), buffer_text(&text), NULL) == 0;
+    bool is_saved = path_write(PATH_OF("%s/found", result->work), buffer_text(&text), nullptr) == 0;
     buffer_free(&text);
     return is_saved;
 }
@@ -226,11 +226,11 @@ static void write_questions(const struct grading *grading, const struct result *
                             struct evaluation *evaluation)
 {
     uint64_t student = random_hash(text_of(result->submission->entry));
-    struct buffer questions = {0};
+    struct buffer questions = {};
 
     defence_add_questions(&questions, evaluation, random_mix((uint64_t)grading->options.seed, student));
     if (questions.length > 0) {
-        path_write(PATH_OF("%s/defence", result->work), buffer_text(&questions), NULL);
+        path_write(PATH_OF("%s/defence", result->work), buffer_text(&questions), nullptr);
     }
     buffer_free(&questions);
 }
@@ -280,7 +280,7 @@ static void run_evaluation(const struct grading *grading, const struct result *r
 static void refuse_missing_outputs(struct result *result, struct evaluation *evaluation, int level)
 {
     int guarantee = evaluation_first_guarantee(evaluation, level);
-    struct story story = {0};
+    struct story story = {};
 
     story_tell(&evaluation->harness, &evaluation->levels[level].counterexamples[guarantee].trace, guarantee,
                STORY_SHORT, &story);
@@ -322,7 +322,7 @@ static void try_solution(const struct grading *grading, struct result *result,
 
 void trial_node_run(const struct grading *grading, struct result *result)
 {
-    struct solution solution = {0};
+    struct solution solution = {};
 
     unlink(PATH_OF("%s/details", result->work));
     if (build(grading, result, &solution)) {

@@ -23,8 +23,8 @@ typedef void job_function(const struct grading *grading, struct result *result);
 
 struct batch batch_new(const struct grading *grading, size_t most, const char *kind)
 {
-    struct result *results =
-        mmap(NULL, (most + 1) * sizeof *results, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct result *results = mmap(nullptr, (most + 1) * sizeof *results, PROT_READ | PROT_WRITE,
+                                  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     if (results == MAP_FAILED) {
         memory_exhausted();
@@ -67,15 +67,15 @@ static bool start_worker(const struct grading *grading, struct result *result, j
 {
     sigset_t signals = awaited_signals();
 
-    sigprocmask(SIG_BLOCK, &signals, NULL);
+    sigprocmask(SIG_BLOCK, &signals, nullptr);
     fflush(stdout);
     pid_t worker = fork();
     if (worker == 0) {
         setpgid(0, 0);
-        sigprocmask(SIG_UNBLOCK, &signals, NULL);
+        sigprocmask(SIG_UNBLOCK, &signals, nullptr);
         alarm(WORKER_SECONDS);
         umask(022); /* another user may have to read the copies */
-        if (freopen("/dev/null", "r", stdin) != NULL) {
+        if (freopen("/dev/null", "r", stdin) != nullptr) {
             job(grading, result);
         }
         _exit(EXIT_SUCCESS);
@@ -91,14 +91,14 @@ static bool start_worker(const struct grading *grading, struct result *result, j
 static int wait_for_workers(struct grading *grading, struct result *results, size_t count)
 {
     sigset_t signals = awaited_signals();
-    int received = sigwaitinfo(&signals, NULL);
+    int received = sigwaitinfo(&signals, nullptr);
     int ended = 0;
 
     if (received > 0 && received != SIGCHLD) {
         grading->interrupted = true;
     }
     for (struct result *result = results; result < results + count; result++) {
-        siginfo_t end = {0};
+        siginfo_t end = {};
         if (result->worker == 0 ||
             waitid(P_PID, (id_t)result->worker, &end, WEXITED | WNOHANG | WNOWAIT) != 0) {
             continue;
@@ -107,7 +107,7 @@ static int wait_for_workers(struct grading *grading, struct result *results, siz
             continue;
         }
         kill(-result->worker, SIGKILL);
-        waitpid(result->worker, NULL, 0);
+        waitpid(result->worker, nullptr, 0);
         if (end.si_code == CLD_KILLED && end.si_status == SIGALRM) {
             result->state = GRADE_SLOW;
         }
@@ -132,7 +132,7 @@ static void run_workers(struct grading *grading, const struct batch *batch, job_
             }
         } else {
             running -= wait_for_workers(grading, batch->results, started);
-            if (batch->on_progress != NULL) {
+            if (batch->on_progress != nullptr) {
                 batch->on_progress(batch->context);
             }
         }

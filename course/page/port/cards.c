@@ -57,15 +57,15 @@ static const struct move *find_delivery(const struct dealer *dealer, const struc
     const struct world *world = dealer->world;
     struct cue cue = {item->place == PLACE_PAST ? CUE_REPEAT : CUE_LET, .card = item->card, .id = item->id};
 
-    if (dealer->has_ended || board_find_message(dealer->board, &cue) == NULL) {
-        return NULL;
+    if (dealer->has_ended || board_find_message(dealer->board, &cue) == nullptr) {
+        return nullptr;
     }
     for (const struct move *offer = world->offers; offer < world->offers + world->offer_count; offer++) {
         if (offer->kind == MOVE_DELIVER && offer->message == item->route.held_as) {
             return offer;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Of a message that has no delivery. */
@@ -87,9 +87,9 @@ static const char *find_obstacle(const struct dealer *dealer, const struct board
 
 static void add_message(struct dealer *dealer, const struct board_item *item)
 {
-    bool can_arrive = find_delivery(dealer, item) != NULL;
+    bool can_arrive = find_delivery(dealer, item) != nullptr;
     bool has_arrived = item->place == PLACE_PAST;
-    struct buffer label = {0};
+    struct buffer label = {};
 
     if (has_arrived && !can_arrive) {
         return;
@@ -115,25 +115,25 @@ static bool is_message(const struct board_item *item)
 
 bool cards_move_message(struct scene_run *run, int64_t number, bool is_lost, struct buffer *step)
 {
-    const struct dealer dealer = dealer_for(NULL, run);
+    const struct dealer dealer = dealer_for(nullptr, run);
     const struct world *world = dealer.world;
     const struct board_item *item = run->board->items;
 
-    while (item != NULL && !(is_message(item) && item->route.held_as == number)) {
+    while (item != nullptr && !(is_message(item) && item->route.held_as == number)) {
         item = item->next;
     }
-    if (item == NULL || dealer.has_ended) {
+    if (item == nullptr || dealer.has_ended) {
         return false;
     }
     if (is_lost && world->level->loses && item->place == PLACE_TRANSIT) {
         exercise_scene_add_loss(step, world, world_find_packet(world, (uint32_t)number));
         return scene_run_move(run, item, CUE_LOSE);
     }
-    const struct move *delivery = is_lost ? NULL : find_delivery(&dealer, item);
-    if (delivery != NULL) {
+    const struct move *delivery = is_lost ? nullptr : find_delivery(&dealer, item);
+    if (delivery != nullptr) {
         exercise_scene_add_move(step, world, delivery);
     }
-    return delivery != NULL && scene_run_move(run, item, CUE_LET);
+    return delivery != nullptr && scene_run_move(run, item, CUE_LET);
 }
 
 /* ---- the other moves of a node ---- */
@@ -243,7 +243,7 @@ static void add_cut(struct dealer *dealer, int card)
 
 static void add_outputs(struct dealer *dealer, int card)
 {
-    for (const struct board_item *item = dealer->board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = dealer->board->items; item != nullptr; item = item->next) {
         if (item->card == card && item->place == PLACE_DELIVERED &&
             strcmp(item->content.kind, "output") == 0) {
             news_begin_item(dealer->out);
@@ -262,7 +262,7 @@ static void add_card(struct dealer *dealer, int card)
     news_add_flag(out, ",\"isCutOff\":", dealer->board->cards[card].is_cut_off);
     json_add_int(out, ",\"given\":", dealer->world->trace.givens[card]);
     buffer_add_string(out, ",\"messages\":[");
-    for (const struct board_item *item = dealer->board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = dealer->board->items; item != nullptr; item = item->next) {
         if (item->card == card && is_message(item)) {
             add_message(dealer, item);
         }

@@ -8,9 +8,9 @@
 
 int dialogue_start(struct dialogue *dialogue, const struct dialogue_options *options)
 {
-    struct buffer command = {0};
+    struct buffer command = {};
 
-    for (const char *const *word = options->command; *word != NULL; word++) {
+    for (const char *const *word = options->command; *word != nullptr; word++) {
         buffer_add_format(&command, "%s\n", *word);
     }
     *dialogue = (struct dialogue){.pid = page_start(buffer_string(&command), options->folder)};
@@ -64,5 +64,5 @@ void dialogue_stop(struct dialogue *dialogue)
     buffer_free(&dialogue->questions);
     buffer_free(&dialogue->answers);
     buffer_free(&dialogue->errors);
-    *dialogue = (struct dialogue){0};
+    *dialogue = (struct dialogue){};
 }

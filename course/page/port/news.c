@@ -10,7 +10,7 @@
 
 void news_begin_job(bool is_portuguese, struct arguments *words)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     setenv("LANG", is_portuguese ? "pt_BR" : "C", 1);
     words_open();

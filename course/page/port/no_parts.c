@@ -3,38 +3,29 @@
 #include "lab/base/plan/part_plan.h"
 #include "lab/judge/judge.h"
 
-const struct part_plan *part_plan_find(const char *name)
+const struct part_plan *part_plan_find(const char *)
 {
-    (void)name;
-    return NULL;
+    return nullptr;
 }
 
-bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], size_t index,
-                      struct part_member *member)
+bool part_plan_member(const struct part_plan *, const unsigned counts[MEMBER_KINDS], size_t,
+                      struct part_member *)
 {
-    (void)plan;
     (void)counts;
-    (void)index;
-    (void)member;
     return false;
 }
 
-enum guarantee guarantee_find(struct text name)
+enum guarantee guarantee_find(struct text)
 {
-    (void)name;
     return GUARANTEE_COUNT;
 }
 
-const char *guarantee_name(enum guarantee guarantee)
+const char *guarantee_name(enum guarantee)
 {
-    (void)guarantee;
     return "";
 }
 
-unsigned part_plan_find_alias(const struct part_plan *plan, unsigned nodes, struct text name)
+unsigned part_plan_find_alias(const struct part_plan *, unsigned, struct text)
 {
-    (void)plan;
-    (void)nodes;
-    (void)name;
     return 0;
 }

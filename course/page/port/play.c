@@ -46,11 +46,11 @@ static bool move_messages(struct job *job, const struct cue *cue)
 {
     const struct board_item *message = board_find_message(&job->board, cue);
 
-    if (message == NULL && !cue->all) {
+    if (message == nullptr && !cue->all) {
         error_set(&job->notice, ERROR_PROCESS, "\"%.128s\": there is no such message", cue->phrase.english);
         return false;
     }
-    for (int left = cue->all ? MOVE_ALL_MAX : 1; left > 0 && message != NULL; left--) {
+    for (int left = cue->all ? MOVE_ALL_MAX : 1; left > 0 && message != nullptr; left--) {
         if (!scene_run_move(&job->run, message, cue->verb)) {
             return false;
         }
@@ -101,7 +101,7 @@ static void move_chosen_messages(struct job *job, struct buffer *steps)
 {
     struct text words = text_of(job->words.items[WORD_MOVES]);
     bool are_lost = text_is(text_take(&words, ' '), "lose");
-    struct buffer step = {0};
+    struct buffer step = {};
     int64_t number;
 
     while (text_to_int(text_take(&words, ' '), 1, UINT32_MAX, &number)) {
@@ -118,7 +118,7 @@ static void play_steps(struct job *job, struct buffer *out)
 {
     const struct cue *cue = job->scene.cues;
     const struct cue *end = cue + job->scene.count;
-    struct buffer added = {0};
+    struct buffer added = {};
 
     buffer_add_string(out, ",\"ends\":[");
     for (; cue < end && !has_gone_far_enough(job) && perform(job, cue); cue++) {
@@ -140,7 +140,7 @@ static void play_steps(struct job *job, struct buffer *out)
 
 static void add_beginnings(struct buffer *out, const struct exercise *exercise)
 {
-    struct buffer settings = {0};
+    struct buffer settings = {};
 
     buffer_add_string(out, ",\"beginnings\":[");
     for (int index = 0; index < exercise->level_count; index++) {
@@ -211,7 +211,7 @@ static bool is_stuck(struct world *world)
     if (owed == 0) {
         return false;
     }
-    struct world ending = {0};
+    struct world ending = {};
     world_copy(&ending, world);
     owed &= calm_play(&ending, PATIENCE_FULL);
     world_free(&ending);
@@ -223,7 +223,7 @@ static void add_verdict(struct job *job, struct buffer *out)
 {
     unsigned broken = world_judge(&job->run.world);
     int first = broken != 0 ? __builtin_ctz(broken) : NO_ERROR;
-    struct story story = {0};
+    struct story story = {};
 
     buffer_add_string(out, ",\"broken\":[");
     for (int i = 0; i < job->exercise.guarantee_count; i++) {
@@ -243,7 +243,7 @@ static void add_verdict(struct job *job, struct buffer *out)
 /* Appends a scene with the first steps that a world has taken. */
 static void add_scene(struct buffer *out, const char *before, struct world *world, int64_t steps)
 {
-    struct buffer scene = {0};
+    struct buffer scene = {};
 
     take_over_add_scene(&scene, world->harness, &world->trace, (size_t)steps);
     json_add_string(out, before, buffer_text(&scene));
@@ -252,7 +252,7 @@ static void add_scene(struct buffer *out, const char *before, struct world *worl
 
 static void tell_play(struct job *job)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     news_open(&out, "play");
     play_steps(job, &out);
@@ -286,7 +286,7 @@ static struct error *blame_input(struct job *job)
 
 static void play_scene(struct job *job)
 {
-    struct buffer mistakes = {0};
+    struct buffer mistakes = {};
     struct error error;
     struct trace trace;
 
@@ -309,8 +309,8 @@ static void tell_scene(struct job *job)
     int level = exercise_last_required(&job->exercise);
     struct trace trace = take_over_settings(&job->exercise, level, job->exercise.levels[level].sizes[0]);
     struct text input = buffer_text(&job->input);
-    struct world world = {0};
-    struct buffer out = {0};
+    struct world world = {};
+    struct buffer out = {};
     int64_t steps = 0;
 
     if (input.length > 0 && !trace_read(&trace, &job->exercise, &input)) {
@@ -329,8 +329,8 @@ static void tell_scene(struct job *job)
 static bool open_job(struct job *job, struct fatal_error *fatal_error)
 {
     const char *const *words = job->words.items;
-    const char *algorithm = words[WORD_ALGORITHM][0] != '\0' ? words[WORD_ALGORITHM] : NULL;
-    const char *last_level = words[WORD_LAST_LEVEL][0] != '\0' ? words[WORD_LAST_LEVEL] : NULL;
+    const char *algorithm = words[WORD_ALGORITHM][0] != '\0' ? words[WORD_ALGORITHM] : nullptr;
+    const char *last_level = words[WORD_LAST_LEVEL][0] != '\0' ? words[WORD_LAST_LEVEL] : nullptr;
 
     source_read(INPUT_PATH, INPUT_MAX, &job->input);
     if (exercise_open(&job->exercise, words[WORD_EXERCISE], &fatal_error->error) != 0 ||

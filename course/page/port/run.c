@@ -23,7 +23,7 @@ static void add_points(struct buffer *out, int earned, int most)
     buffer_add_char(out, '}');
 }
 
-/* `score` may be NULL. */
+/* `score` may be nullptr. */
 static void add_level(struct buffer *out, const struct evaluation *evaluation, const struct score *score,
                       int index)
 {
@@ -41,7 +41,7 @@ static void add_level(struct buffer *out, const struct evaluation *evaluation, c
     json_add_string(out, ",\"title\":", text_of(wording_choose(level->title)));
     json_add_string(out, ",\"outcome\":", text_of(outcomes[evaluation->outcomes[index]]));
     json_add_string(out, ",\"remark\":", text_of(exercise_level_remark(evaluation, score, index)));
-    if (score != NULL && level->points > 0) {
+    if (score != nullptr && level->points > 0) {
         add_points(out, score_of_level(score, exercise, index), level->points);
     }
     news_add_flag(out, ",\"isChallenge\":", level->is_challenge);
@@ -75,7 +75,7 @@ static void add_passing_run(struct buffer *out, struct harness *harness)
     struct trace trace =
         take_over_settings(harness->exercise, level, harness->exercise->levels[level].sizes[0]);
     struct world world = {.keeps_journal = true};
-    struct story story = {0};
+    struct story story = {};
 
     world_begin(&world, harness, &trace);
     for (int node = 0; node < trace.size; node++) {
@@ -93,14 +93,14 @@ static void add_passing_run(struct buffer *out, struct harness *harness)
 static void tell_verdict(const struct exercise_answer *answer)
 {
     const struct evaluation *evaluation = answer->evaluation;
-    const struct score *score = has_default_points && answer->has_score ? &answer->score : NULL;
-    struct buffer out = {0};
-    struct buffer remarks = {0};
+    const struct score *score = has_default_points && answer->has_score ? &answer->score : nullptr;
+    struct buffer out = {};
+    struct buffer remarks = {};
 
     news_open(&out, "verdict");
     json_add_string(&out, ",\"file\":", text_of(answer->solution->main));
     news_add_flag(&out, ",\"passes\":", answer->passes);
-    if (score != NULL) {
+    if (score != nullptr) {
         add_points(&out, score->points, LADDER_POINTS);
     }
     exercise_answer_add_remarks(answer, &remarks);
@@ -125,7 +125,7 @@ static void tell_verdict(const struct exercise_answer *answer)
 
 static void on_repetition(const struct harness *harness, const struct story *story)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     news_open(&out, "repetition");
     buffer_add_string(&out, ",\"story\":");
@@ -135,7 +135,7 @@ static void on_repetition(const struct harness *harness, const struct story *sto
 
 int page_run(bool is_portuguese, bool wants_points)
 {
-    struct arguments words = {0};
+    struct arguments words = {};
 
     has_default_points = wants_points;
     arguments_add(&words, LIST_OF("try"));

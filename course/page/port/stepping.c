@@ -33,7 +33,7 @@ static void begin_effect(struct buffer *out, const char *kind, int node)
 
 static void add_shown(struct buffer *out, const char *before, const struct symbol *json)
 {
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
     body_show(&shown, symbol_text(json));
     json_add_string(out, before, text_of(buffer_string(&shown)));
@@ -93,11 +93,11 @@ static unsigned give_events(struct stepper *stepper, size_t end)
     for (size_t i = stepper->played; i < end; i++) {
         const struct happening *happening = &stepper->story->journal[i];
         const struct node_state **state = &stepper->states[happening->node];
-        if (happening->kind != HAPPENED_MOVE || happening->event.content == NULL) {
+        if (happening->kind != HAPPENED_MOVE || happening->event.content == nullptr) {
             continue;
         }
         if (happening->event.kind == ON_START) {
-            *state = NULL;
+            *state = nullptr;
         }
         host_react(&stepper->harness.host, happening->node, state, happening->event);
         nodes |= BIT_OF(happening->node);
@@ -155,8 +155,8 @@ static void add_line(struct stepper *stepper, const struct story_line *line)
 
     json_add_string(out, "{\"kind\":", text_of(kinds[line->kind]));
     json_add_string(out, ",\"text\":", text_of(line->text));
-    json_add_string(out, ",\"number\":", text_of(line->number != NULL ? line->number : ""));
-    json_add_string(out, ",\"time\":", text_of(line->time != NULL ? line->time : ""));
+    json_add_string(out, ",\"number\":", text_of(line->number != nullptr ? line->number : ""));
+    json_add_string(out, ",\"time\":", text_of(line->time != nullptr ? line->time : ""));
     if (line->kind == LINE_STEP) {
         json_add_string(out, ",\"node\":", text_of(node_name(stepper->story->journal[line->first].node)));
     }
@@ -173,7 +173,7 @@ static void add_line(struct stepper *stepper, const struct story_line *line)
 
 static void add_trace(struct buffer *out, const struct exercise *exercise, const struct story *story)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     trace_write(&story->trace, exercise, &text);
     json_add_string(out, ",\"trace\":", buffer_text(&text));
@@ -185,7 +185,7 @@ static void add_diagram(struct stepper *stepper)
 {
     const struct story *story = stepper->story;
     struct buffer *out = stepper->out;
-    struct buffer part = {0};
+    struct buffer part = {};
     size_t count = 0;
 
     stepper->slots = memory_new_zeroed(story->part_count + 1, sizeof *stepper->slots);

@@ -23,22 +23,20 @@ bool system_is_folder(const char *path)
     return page_list(path) > 0;
 }
 
-bool system_is_link(const char *path)
+bool system_is_link(const char *)
 {
-    (void)path;
     return false;
 }
 
-bool system_is_writable(const char *path)
+bool system_is_writable(const char *)
 {
-    (void)path;
     return true;
 }
 
 /* The working directory is the root, and no path has "..". */
 bool system_resolve(const char *path, char resolved[PATH_MAX])
 {
-    struct buffer absolute = {0};
+    struct buffer absolute = {};
 
     for (struct text rest = text_of(path); rest.length > 0;) {
         struct text name = text_take(&rest, '/');
@@ -54,7 +52,7 @@ bool system_resolve(const char *path, char resolved[PATH_MAX])
 
 void system_list(const char *folder, struct arguments *names)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     page_add_result(&lines, page_list(folder));
     for (struct text rest = buffer_text(&lines); rest.length > 0;) {
@@ -68,7 +66,7 @@ int file_read(const char *path, size_t most, struct buffer *out)
     FILE *file = fopen(path, "rb");
 
     buffer_clear(out);
-    if (file == NULL) {
+    if (file == nullptr) {
         return errno;
     }
     size_t length = 0;
@@ -83,29 +81,24 @@ int file_read(const char *path, size_t most, struct buffer *out)
     return 0;
 }
 
-int file_replace(const char *path, struct text content, unsigned mode)
+int file_replace(const char *path, struct text content, unsigned)
 {
     FILE *file = fopen(path, "wb");
 
-    (void)mode;
-    if (file == NULL) {
+    if (file == nullptr) {
         return errno;
     }
     fwrite(content.bytes, 1, content.length, file);
     return fclose(file) == 0 ? 0 : errno;
 }
 
-int directory_make(const char *path, const char *setting, struct error *error)
+int directory_make(const char *, const char *, struct error *)
 {
-    (void)path;
-    (void)setting;
-    (void)error;
     return 0;
 }
 
-int directory_remove(const char *path, struct error *error)
+int directory_remove(const char *path, struct error *)
 {
-    (void)error;
     page_remove(path);
     return 0;
 }
@@ -125,17 +118,14 @@ bool cache_enter(struct cache_entry *entry, const char *folder, uint64_t version
     return false;
 }
 
-void cache_leave(struct cache_entry *entry, bool is_complete)
+void cache_leave(struct cache_entry *, bool)
 {
-    (void)entry;
-    (void)is_complete;
 }
 
 /* ---- programs ---- */
 
-bool system_is_program(const char *path)
+bool system_is_program(const char *)
 {
-    (void)path;
     return false;
 }
 
@@ -156,15 +146,13 @@ bool system_program_path(char path[PATH_MAX])
     return true;
 }
 
-const char *system_signal_name(int signal)
+const char *system_signal_name(int)
 {
-    (void)signal;
     return "";
 }
 
-int subprocess_run(const struct subprocess *subprocess)
+int subprocess_run(const struct subprocess *)
 {
-    (void)subprocess;
     return -ENOENT;
 }
 

@@ -13,7 +13,7 @@ int worker_start(struct worker *worker, worker_task *task, void *context)
 void page_work(worker_task *task, void *context)
 {
     static const sig_atomic_t is_cancelled = false;
-    struct buffer result = {0};
+    struct buffer result = {};
 
     task(context, &is_cancelled, &result);
     page_give(result.bytes, result.length);

@@ -10,10 +10,10 @@ static void read_answer(struct text text)
 {
     struct text wrong;
     struct reaction *reaction = reaction_parse(text, &wrong);
-    struct buffer shown = {0};
+    struct buffer shown = {};
 
-    for (size_t i = 0; reaction != NULL && i < reaction->count; i++) {
-        if (reaction->actions[i].body != NULL) {
+    for (size_t i = 0; reaction != nullptr && i < reaction->count; i++) {
+        if (reaction->actions[i].body != nullptr) {
             body_show(&shown, symbol_text(reaction->actions[i].body));
         }
     }
@@ -26,7 +26,7 @@ static void read_answer(struct text text)
 static void read_exercise(struct text text)
 {
     static struct exercise exercise;
-    struct trace trace = {0};
+    struct trace trace = {};
     struct error error;
 
     if (exercise_parse(&exercise, text_take(&text, '%'), "exercise.txt", &error) != 0) {

@@ -10,12 +10,12 @@
 
 static void match_own_names(const struct student_list *list)
 {
-    struct submission items[COMPARED_MAX] = {0};
+    struct submission items[COMPARED_MAX] = {};
     struct submissions submissions = {items, .is_class = true};
-    struct roster roster = {0};
+    struct roster roster = {};
 
     for (size_t i = 0; i < list->count && i < COMPARED_MAX; i++) {
-        struct student student = {0};
+        struct student student = {};
         text_copy(student.name, sizeof student.name, text_of(list->students[i].name));
         roster_add(&roster, &student, "");
         text_copy(items[i].name, sizeof items[i].name, text_of(student.name));
@@ -23,9 +23,10 @@ static void match_own_names(const struct student_list *list)
         submissions.count++;
     }
     roster_match(&roster, &submissions, true);
-    for (const struct roster_row *row = roster.rows; row != NULL && row < roster.rows + roster.count; row++) {
-        assert(row->name[0] != '\0' && row->name[0] != '.' && strchr(row->name, '/') == NULL);
-        if (row->submission != NULL) {
+    for (const struct roster_row *row = roster.rows; row != nullptr && row < roster.rows + roster.count;
+         row++) {
+        assert(row->name[0] != '\0' && row->name[0] != '.' && strchr(row->name, '/') == nullptr);
+        if (row->submission != nullptr) {
             assert(strcmp(row->submission->name, row->student.name) == 0);
         } else {
             assert(row->problem[0] != '\0');
@@ -37,8 +38,8 @@ static void match_own_names(const struct student_list *list)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = utf8_from((struct text){(const char *)data, size});
-    struct student_list list = {0};
-    struct error error = {0};
+    struct student_list list = {};
+    struct error error = {};
 
     if (student_list_parse(&list, "list.csv", text, &error) == 0) {
         for (size_t i = 0; i < list.count; i++) {
@@ -46,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         match_own_names(&list);
     } else {
-        assert(strstr(error.text, "list.csv") != NULL);
+        assert(strstr(error.text, "list.csv") != nullptr);
     }
     student_list_free(&list);
     free(text);

@@ -10,8 +10,8 @@
 
 static void check_students(const struct student_list *list)
 {
-    struct student_list again = {0};
-    int code = student_list_load(&again, "class.json", cJSON_Duplicate(list->table, true), NULL);
+    struct student_list again = {};
+    int code = student_list_load(&again, "class.json", cJSON_Duplicate(list->table, true), nullptr);
 
     assert(code == 0 && again.count == list->count);
     for (size_t i = 0; i < list->count; i++) {
@@ -26,11 +26,11 @@ static void check_students(const struct student_list *list)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *rows = utf8_from((struct text){(const char *)data, size});
-    struct buffer text = {0};
-    struct student_list list = {0};
+    struct buffer text = {};
+    struct student_list list = {};
 
     buffer_add_format(&text, HEAD "%s", rows);
-    if (student_list_parse(&list, "worksheet.csv", buffer_string(&text), NULL) == 0 && list.is_worksheet) {
+    if (student_list_parse(&list, "worksheet.csv", buffer_string(&text), nullptr) == 0 && list.is_worksheet) {
         check_students(&list);
     }
     student_list_free(&list);

@@ -21,8 +21,8 @@ static void fail(const char *message)
 
 static bool finds_failure(struct harness *harness, int level, uint64_t seed)
 {
-    struct experience experiences[LEVELS_MAX] = {0};
-    struct level_result result = {0};
+    struct experience experiences[LEVELS_MAX] = {};
+    struct level_result result = {};
     struct shards shards = {seed, .work = shard_work(harness->exercise->work_percent),
                             .experiences = experiences};
     int last = harness->exercise->levels[level].is_gentle ? 0 : LATER_SHARDS;
@@ -57,9 +57,9 @@ int main(int argc, char **argv)
     if (level < 0) {
         fail(error->text);
     }
-    uint64_t finds_max = strtoull(argv[4], NULL, 10);
-    uint64_t searches_max = strtoull(argv[5], NULL, 10);
-    uint64_t work_max = strtoull(argv[6], NULL, 10);
+    uint64_t finds_max = strtoull(argv[4], nullptr, 10);
+    uint64_t searches_max = strtoull(argv[5], nullptr, 10);
+    uint64_t work_max = strtoull(argv[6], nullptr, 10);
     uint64_t finds = 0;
     uint64_t searches = 0;
 

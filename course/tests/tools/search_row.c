@@ -24,13 +24,13 @@ static void fail(const char *message)
 
 static void read_options(int argc, char **argv, const char *values[OPTIONS])
 {
-    static const struct option known[] = {{"algorithm", required_argument, NULL, ALGORITHM},
-                                          {"level", required_argument, NULL, LEVEL},
-                                          {"seed", required_argument, NULL, SEED},
-                                          {"without", required_argument, NULL, WITHOUT},
-                                          {NULL}};
+    static const struct option known[] = {{"algorithm", required_argument, nullptr, ALGORITHM},
+                                          {"level", required_argument, nullptr, LEVEL},
+                                          {"seed", required_argument, nullptr, SEED},
+                                          {"without", required_argument, nullptr, WITHOUT},
+                                          {nullptr}};
 
-    for (int option; (option = getopt_long(argc, argv, "", known, NULL)) != -1;) {
+    for (int option; (option = getopt_long(argc, argv, "", known, nullptr)) != -1;) {
         if (option >= OPTIONS) {
             fail("unknown option");
         }
@@ -73,10 +73,10 @@ int main(int argc, char **argv)
         algorithm_apply(&exercise, values[ALGORITHM], &error) != 0) {
         fail(error.text);
     }
-    struct evaluation_options options = {strtoull(values[SEED], NULL, 10),
+    struct evaluation_options options = {strtoull(values[SEED], nullptr, 10),
                                          .levels = exercise_required_levels(&exercise), .processors = 1,
                                          .wants_only_verdict = true};
-    if (values[LEVEL] != NULL) {
+    if (values[LEVEL] != nullptr) {
         int level = exercise_read_level(&exercise, "--level", text_of(values[LEVEL]), &error);
         if (level < 0) {
             fail(error.text);

@@ -14,7 +14,7 @@ enum { SHORT_TIMER_MS = 10 }; /* a shorter time may be meant as seconds, so the 
 static struct saved {
     const char *key, *value;
     struct saved *next;
-} * disk;
+} *disk;
 
 int self, node_count;
 bool restarted;

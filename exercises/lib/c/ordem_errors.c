@@ -116,7 +116,7 @@ const char *ordem_where(void)
         struct stack stack;
         char place[TEXT_SIZE];
         struct known_place *next;
-    } * places;
+    } *places;
     struct stack stack = current_stack();
     struct known_place *known = places;
     while (known && memcmp(&stack, &known->stack, sizeof stack) != 0) {

@@ -7,8 +7,6 @@
 
 #include "common/base/error.h"
 
-#include <stdbool.h>
-
 /* Paths from the top of the sources, or of an installation. */
 #define COURSE_SCENES         "course/scenes"
 #define COURSE_ADAPTER_SCRIPT "course/adapter/compile"

@@ -54,7 +54,7 @@ bool course_takes(int argc, char **argv)
     bool takes = false;
 
     for (int i = 1; i < argc; i++) {
-        if (part_plan_find(argv[i]) != NULL) {
+        if (part_plan_find(argv[i]) != nullptr) {
             return false;
         }
         takes |= is_try ? argv[i][0] != '-' : course_names_exercise(argv + i, argc - i);
@@ -91,7 +91,7 @@ static bool build_whole_lab(const char *top)
 int course_provide(char **argv, struct error *error)
 {
     char top[PATH_MAX];
-    struct arguments words = {0};
+    struct arguments words = {};
 
     if (!find_sources_with_course(top)) {
         return error_set(error, ERROR_CONFIG,
@@ -115,11 +115,10 @@ int course_provide(char **argv, struct error *error)
 
 /* ---- the commands ---- */
 
-int course_command(int argc, char **argv)
+int course_command(int, char **argv)
 {
     struct error error;
 
-    (void)argc;
     course_provide(argv, &error);
     fprintf(stderr, "lab: %s\n", error.words);
     return EXIT_NO_COURSE;
@@ -138,11 +137,9 @@ void course_print_help(const char *command)
 
 const struct backend_kind *course_backend(void)
 {
-    return NULL;
+    return nullptr;
 }
 
-void course_confine_scene(struct scene *scene, struct arguments *unconfined)
+void course_confine_scene(struct scene *, struct arguments *)
 {
-    (void)scene;
-    (void)unconfined;
 }

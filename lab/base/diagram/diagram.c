@@ -10,7 +10,7 @@
 
 static char *printable_copy(const char *text)
 {
-    struct buffer copy = {0};
+    struct buffer copy = {};
 
     buffer_add_string(&copy, text);
     text_make_printable(buffer_string(&copy));
@@ -137,7 +137,7 @@ void diagram_set_owner(struct diagram *diagram, size_t message, unsigned node)
 
 void diagram_set_write(struct diagram *diagram, size_t message, const char *write)
 {
-    assert(message < diagram->message_count && diagram->messages[message].write == NULL);
+    assert(message < diagram->message_count && diagram->messages[message].write == nullptr);
     diagram->messages[message].write = printable_copy(write);
 }
 
@@ -158,7 +158,7 @@ void diagram_mark(struct diagram *diagram, const char *process, enum diagram_mar
                                   .mark = mark,
                                   .text = printable_copy(text)};
 
-    if (process != NULL) {
+    if (process != nullptr) {
         event.process = find_or_add_process(diagram, process);
     }
     add_event(diagram, event);

@@ -14,7 +14,7 @@ struct diagram_message {
     bool has_arrived;
     unsigned owner; /* see diagram_set_owner */
     char *text;
-    char *write; /* see diagram_set_write; or NULL */
+    char *write; /* see diagram_set_write; or nullptr */
 };
 
 enum diagram_event_type {

@@ -69,9 +69,9 @@ static void use_sign(struct drawing *drawing, enum sign sign)
 static const char *text_of_event(const struct drawing *drawing, size_t at)
 {
     const struct diagram_message *message = layout_message(&drawing->layout, at);
-    const char *text = message != NULL ? message->text : drawing->layout.events[at].event.text;
+    const char *text = message != nullptr ? message->text : drawing->layout.events[at].event.text;
 
-    return text != NULL ? text : "";
+    return text != nullptr ? text : "";
 }
 
 static bool is_mark(const struct diagram_event *event, enum diagram_mark mark)
@@ -115,7 +115,7 @@ static const char *colour_of(const struct drawing *drawing, size_t at)
         (event->type == DRAWN_TRANSIT || drawing->layout.events[at].is_folded)) {
         return "receded";
     }
-    if (message != NULL && message->owner >= 1 && message->owner <= COLOURS) {
+    if (message != nullptr && message->owner >= 1 && message->owner <= COLOURS) {
         return owners[message->owner - 1];
     }
     for (size_t i = 0; event->type != DRAWN_MARK && i < drawing->kind_count; i++) {
@@ -138,10 +138,10 @@ static int right_edge(const struct drawing *drawing)
     return (int)drawing->diagram->process_count * LANE;
 }
 
-/* Ends an opening tag. `message` is the one that the element shows, or NULL. */
+/* Ends an opening tag. `message` is the one that the element shows, or nullptr. */
 static void end_tag(struct buffer *out, const struct diagram_message *message)
 {
-    if (message != NULL && message->write != NULL) {
+    if (message != nullptr && message->write != nullptr) {
         buffer_add_string(out, " data-write=\"");
         diagram_add_escaped(out, text_of(message->write));
         buffer_add_char(out, '"');
@@ -174,7 +174,7 @@ static void close_shape(struct drawing *drawing)
 static void draw_vertical(struct drawing *drawing, const char *class, size_t process, size_t from, size_t to)
 {
     if (from < to) {
-        open_shape(drawing, class, from, to, NULL);
+        open_shape(drawing, class, from, to, nullptr);
         add_line(drawing, x_of(process), 0, x_of(process), 100);
         close_shape(drawing);
     }
@@ -237,7 +237,7 @@ static bool covers_sibling(const struct layout *layout, size_t at)
 
     for (size_t i = at - MIN(at, NEIGHBOURHOOD); i < at; i++) {
         const struct diagram_message *other = layout_message(layout, i);
-        if (other == NULL || other->sent != message->sent || other->to == message->to) {
+        if (other == nullptr || other->sent != message->sent || other->to == message->to) {
             continue;
         }
         int other_width = x_of(other->to) - x_of(other->from);
@@ -295,7 +295,7 @@ static void draw_callout(struct drawing *drawing, size_t at)
     } else {
         start = tip_of(drawing, at);
     }
-    open_shape(drawing, classes, placed->row, placed->row + 1, NULL);
+    open_shape(drawing, classes, placed->row, placed->row + 1, nullptr);
     add_line(drawing, start, 0, right_edge(drawing), 0);
     close_shape(drawing);
 }
@@ -308,7 +308,7 @@ static void draw_lines(struct drawing *drawing)
         draw_process(drawing, process);
     }
     for (size_t at = layout->first; at < layout->count; at++) {
-        if (layout_message(layout, at) != NULL) {
+        if (layout_message(layout, at) != nullptr) {
             draw_arrow(drawing, at);
         }
     }
@@ -327,7 +327,7 @@ static void add_whole(const struct drawing *drawing, size_t at, struct buffer *w
     const struct diagram_message *message = layout_message(&drawing->layout, at);
 
     buffer_add_string(whole, "<p>");
-    if (message != NULL) {
+    if (message != nullptr) {
         add_text(whole, drawing->diagram->processes[message->from]);
         buffer_add_string(whole, " → ");
         add_text(whole, drawing->diagram->processes[message->to]);
@@ -355,7 +355,7 @@ static void add_label(struct drawing *drawing, size_t at, struct buffer *brief, 
     const struct diagram_message *message = layout_message(layout, at);
     struct label label = {text_of_event(drawing, at), .columns = LABEL_COLUMNS};
 
-    label.sender = message != NULL ? drawing->diagram->processes[message->from] : NULL;
+    label.sender = message != nullptr ? drawing->diagram->processes[message->from] : nullptr;
     for (size_t i = at - MIN(at, NEIGHBOURHOOD); i < layout->count && i <= at + NEIGHBOURHOOD; i++) {
         if (!layout->events[i].is_folded) {
             label_add_neighbour(&label, text_of_event(drawing, i));
@@ -425,31 +425,31 @@ static void write_label(struct drawing *drawing, struct buffer *brief, struct bu
 static void cite_step(struct drawing *drawing)
 {
     use_sign(drawing, SIGN_CITED);
-    if (drawing->step != NULL) {
+    if (drawing->step != nullptr) {
         buffer_add_string(&drawing->proof, drawing->proof.length > 0 ? ", " : ": ");
         add_text(&drawing->proof, drawing->step);
-        drawing->step = NULL;
+        drawing->step = nullptr;
     }
 }
 
-/* The slot of the row that begins with this event, or NULL. Call it for the rows in their order. */
+/* The slot of the row that begins with this event, or nullptr. Call it for the rows in their order. */
 static struct diagram_slot *find_slot(struct drawing *drawing, size_t first)
 {
     for (; drawing->next_slot < drawing->slot_count; drawing->next_slot++) {
         struct diagram_slot *slot = &drawing->slots[drawing->next_slot];
         if (slot->event >= first) {
-            return slot->event == first ? slot : NULL;
+            return slot->event == first ? slot : nullptr;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void draw_row(struct drawing *drawing, size_t first, size_t end)
 {
     const struct layout_event *placed = &drawing->layout.events[first];
     struct diagram_slot *slot = find_slot(drawing, first);
-    struct buffer brief = {0};
-    struct buffer whole = {0};
+    struct buffer brief = {};
+    struct buffer whole = {};
     bool is_cited = false;
 
     if (placed->is_folded) {
@@ -472,7 +472,7 @@ static void draw_row(struct drawing *drawing, size_t first, size_t end)
     buffer_add_format(drawing->out, "<div class=\"event%s%s\" style=\"grid-row:%zu\"",
                       is_cited ? " cited" : "", placed->event.process == DIAGRAM_ALL ? " remark" : "",
                       placed->row);
-    if (slot != NULL) {
+    if (slot != nullptr) {
         *slot = (struct diagram_slot){first, .colour = colour_of(drawing, first), .is_cited = is_cited};
         snprintf(slot->id, sizeof slot->id, "slot-%zu", first);
         buffer_add_format(drawing->out, " id=\"%s\">", slot->id);
@@ -589,7 +589,7 @@ void diagram_write_with_slots(const struct diagram *diagram, const char *title, 
 
 void diagram_write_html(const struct diagram *diagram, const char *title, struct buffer *out)
 {
-    diagram_write_with_slots(diagram, title, NULL, 0, out);
+    diagram_write_with_slots(diagram, title, nullptr, 0, out);
 }
 
 #define PAGE_STYLE                                                                                           \

@@ -30,7 +30,7 @@ struct writer {
 
 static bool is_one_of(char character, const char *set)
 {
-    return character != '\0' && strchr(set, character) != NULL;
+    return character != '\0' && strchr(set, character) != nullptr;
 }
 
 static struct text text_after(struct text text, size_t length)
@@ -152,7 +152,7 @@ static void add_values(struct writer *writer, struct text entry, struct buffer *
 
 static void write_cell(struct writer *writer, struct text cell)
 {
-    struct buffer values = {0};
+    struct buffer values = {};
 
     if (is_enclosed(cell, "[{(", "]})")) {
         add_values(writer, cell, &values);
@@ -297,7 +297,7 @@ static enum rank rank_of(const struct label *label, const struct part *part, uin
     if (is_list(part->value)) {
         return RANK_LIST;
     }
-    if (label->sender != NULL && text_is(part->value, label->sender)) {
+    if (label->sender != nullptr && text_is(part->value, label->sender)) {
         return RANK_SENDER;
     }
     return differences != 0 ? RANK_VARIES : RANK_CONSTANT;
@@ -312,7 +312,7 @@ static bool is_remark(const struct part *part)
  * one type would show different fields. */
 static bool fits(const struct writer *writer)
 {
-    struct buffer scratch = {0};
+    struct buffer scratch = {};
     struct writer trial = *writer;
 
     for (size_t i = 0; i < trial.count; i++) {
@@ -326,7 +326,7 @@ static bool fits(const struct writer *writer)
 
 static void choose_fields(struct writer *writer)
 {
-    uint32_t differences[PARTS_MAX] = {0};
+    uint32_t differences[PARTS_MAX] = {};
 
     for (size_t i = 0; i < writer->count; i++) {
         differences[i] = find_differences(writer->label, &writer->parts[i]);

@@ -16,7 +16,7 @@
 
 struct label {
     const char *text;   /* printable UTF-8 */
-    const char *sender; /* may be NULL. A field that only repeats this name comes last */
+    const char *sender; /* may be nullptr. A field that only repeats this name comes last */
     size_t columns;     /* the width that the optional fields may fill */
     const char *neighbours[LABEL_NEIGHBOURS_MAX]; /* the texts that the reader sees with it */
     size_t neighbour_count;

@@ -99,7 +99,7 @@ const struct diagram_message *layout_message(const struct layout *layout, size_t
     const struct diagram_event *event = &layout->events[at].event;
 
     if (event->type == DRAWN_MARK || event->type == DRAWN_SENDING) {
-        return NULL;
+        return nullptr;
     }
     return &layout->diagram->messages[event->message];
 }

@@ -26,7 +26,7 @@ void layout_make(struct layout *layout, const struct diagram *diagram);
 /* The event after the last one that shares the row of event `at`. */
 size_t layout_end_of_row(const struct layout *layout, size_t at);
 
-/* NULL for a mark or a sending. */
+/* nullptr for a mark or a sending. */
 const struct diagram_message *layout_message(const struct layout *layout, size_t at);
 
 void layout_free(struct layout *layout);

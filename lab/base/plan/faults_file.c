@@ -10,7 +10,7 @@
 
 static void add_if_given(cJSON *settings, const char *name, const char *value)
 {
-    if (value != NULL) {
+    if (value != nullptr) {
         cJSON_AddStringToObject(settings, name, value);
     }
 }
@@ -25,7 +25,7 @@ static int replace(const char *path, struct text json, struct error *error)
 int faults_file_write(const struct faults_file *faults, const char *path, struct error *error)
 {
     cJSON *settings = cJSON_CreateObject();
-    struct buffer json = {0};
+    struct buffer json = {};
 
     add_if_given(settings, "NET_HOLD", faults->hold);
     add_if_given(settings, "NET_NEXT", faults->next);
@@ -64,14 +64,14 @@ static void write_with(struct buffer *out, const struct json_object *old, const 
 
 int faults_file_set(const char *path, const char *name, int64_t value, struct error *error)
 {
-    struct buffer content = {0};
-    struct json_object old = {0};
+    struct buffer content = {};
+    struct json_object old = {};
     int reason = file_read(path, FAULTS_FILE_MAX, &content);
     int code;
 
     if (reason != 0 && reason != ENOENT) {
         code = error_set_errno(error, ERROR_FILE, reason, "%.200s", path);
-    } else if (reason == 0 && json_object_read(&old, buffer_text(&content), NULL) != 0) {
+    } else if (reason == 0 && json_object_read(&old, buffer_text(&content), nullptr) != 0) {
         code = error_set(error, ERROR_FILE, "%.200s is not a JSON object", path);
     } else {
         buffer_clear(&content);

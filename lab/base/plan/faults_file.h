@@ -5,10 +5,9 @@
 
 #include "common/base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
-/* A field that is NULL or 0 leaves that setting to the members' environment. */
+/* A field that is nullptr or 0 leaves that setting to the members' environment. */
 struct faults_file {
     const char *hold, *next, *partition;
     bool is_calm; /* turns off the environment's delay, loss, duplication and reordering */

@@ -24,7 +24,7 @@ const struct member_settings member_settings[MEMBER_KINDS] = {
 
 const char *part_plan_folder(const struct part_plan *plan)
 {
-    if (plan->folder != NULL) {
+    if (plan->folder != nullptr) {
         return plan->folder;
     }
     return part_is_chat(plan) ? "parte5-chat" : "paxos";
@@ -44,17 +44,17 @@ static bool is_folder_of(const struct part_plan *plan, const char *path)
 
 const struct part_plan *part_plan_find(const char *name)
 {
-    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+    for (const struct part_plan *plan = part_plans; plan->name != nullptr; plan++) {
         if (strcmp(plan->name, name) == 0 || is_folder_of(plan, name)) {
             return plan;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool part_has(struct text name, unsigned abilities)
 {
-    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+    for (const struct part_plan *plan = part_plans; plan->name != nullptr; plan++) {
         if (text_is(name, plan->name)) {
             return (plan->abilities & abilities) != 0;
         }
@@ -67,7 +67,7 @@ const char *part_plan_names(void)
     static char names[200];
     size_t length = 0;
 
-    for (const struct part_plan *plan = part_plans; plan->name != NULL && length < sizeof names; plan++) {
+    for (const struct part_plan *plan = part_plans; plan->name != nullptr && length < sizeof names; plan++) {
         length += (size_t)snprintf(names + length, sizeof names - length, "%s%s",
                                    plan == part_plans ? "" : ", ", plan->name);
     }
@@ -108,7 +108,7 @@ bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER
             const char *role = index == 0 ? plan->first_role : plan->other_role;
             *member = (struct part_member){.kind = kind,
                                            .number = (unsigned)index + 1,
-                                           .role = role != NULL ? role : member_settings[kind].role};
+                                           .role = role != nullptr ? role : member_settings[kind].role};
             part_plan_name(kind, member->number, member->name, sizeof member->name);
             return true;
         }
@@ -126,12 +126,12 @@ unsigned part_plan_broker(const char *target)
     if (!text_skip(&number, "broker")) {
         return 0;
     }
-    return number.length == 0 ? 1 : (unsigned)strtoul(number.bytes, NULL, 10);
+    return number.length == 0 ? 1 : (unsigned)strtoul(number.bytes, nullptr, 10);
 }
 
 unsigned part_plan_find_alias(const struct part_plan *plan, unsigned nodes, struct text name)
 {
-    for (unsigned number = 1; plan->first_alias != NULL && number <= nodes; number++) {
+    for (unsigned number = 1; plan->first_alias != nullptr && number <= nodes; number++) {
         const char *alias = number == 1 ? plan->first_alias : STRING_OF("%s%u", plan->other_role, number - 1);
         if (text_is_caseless(name, alias)) {
             return number;
@@ -148,7 +148,7 @@ void part_plan_resolve(const struct part_plan *plan, unsigned nodes, char name[S
         text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->first_alias));
     } else if (number > 0) {
         part_plan_name(MEMBER_NODE, number, name, SCHEDULE_TARGET_MAX);
-    } else if (plan->leader_other != NULL && strcmp(name, plan->leader_other) == 0) {
+    } else if (plan->leader_other != nullptr && strcmp(name, plan->leader_other) == 0) {
         text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->leader_alias));
     }
 }
@@ -196,7 +196,7 @@ static int check_partitions(const struct schedule *schedule, struct error *error
 
 static void add_name(struct buffer *names, const char *name)
 {
-    if (name != NULL) {
+    if (name != nullptr) {
         buffer_add_format(names, "%s%s", names->length > 0 ? ", " : "", name);
     }
 }
@@ -204,7 +204,7 @@ static void add_name(struct buffer *names, const char *name)
 int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], unsigned brokers,
                        struct schedule *schedule, struct error *error)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
     struct part_member member;
 
     for (size_t i = 0; i < schedule->count; i++) {
@@ -226,7 +226,7 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
         snprintf(member.name, sizeof member.name, brokers > 1 ? "broker%u" : "broker", i);
         add_name(&names, member.name);
     }
-    add_name(&names, plan->is_short ? plan->first_alias : NULL);
+    add_name(&names, plan->is_short ? plan->first_alias : nullptr);
     add_name(&names, plan->leader_alias);
     add_name(&names, plan->follower_alias);
     int code = schedule_complete(schedule, buffer_string(&names), error);
@@ -239,5 +239,5 @@ int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBE
 
 const char *part_plan_program(const struct part_plan *plan)
 {
-    return plan->program != NULL ? plan->program : plan->name;
+    return plan->program != nullptr ? plan->program : plan->name;
 }

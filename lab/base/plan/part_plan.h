@@ -54,13 +54,13 @@ struct part_queue {
 
 struct part_plan {
     const char *name;
-    const char *folder;  /* of its order.c; NULL if it has none */
-    const char *next;    /* the part that a student runs after it, or NULL */
-    const char *title;   /* in the demo; NULL if the demo leaves the part out */
+    const char *folder;  /* of its order.c; nullptr if it has none */
+    const char *next;    /* the part that a student runs after it, or nullptr */
+    const char *title;   /* in the demo; nullptr if the demo leaves the part out */
     const char *heading; /* the title in one word */
     const char *route;   /* of a write, with an arrow for each link; a part with a title has one */
-    const char *program; /* NULL: the same as `name` */
-    const char *first_role, *other_role; /* of node1 and of the other nodes; NULL: "node" */
+    const char *program; /* nullptr: the same as `name` */
+    const char *first_role, *other_role; /* of node1 and of the other nodes; nullptr: "node" */
     unsigned abilities;                  /* of a part with an order.c: its line in abilities.h */
     unsigned keeps;                      /* its promises, as bits: 1 << PROMISE_… */
     unsigned breaks;                     /* the guarantees that runs violate */
@@ -82,15 +82,15 @@ struct part_plan {
         unsigned operations, rate;
         uint32_t timeout_ms;
     } pace;                           /* the defaults of --ops, --rate and --timeout, or zeros */
-    const char *first_alias;          /* another name for node1, or NULL */
-    const char *leader_alias;         /* the name for the current leader; NULL: no election */
-    const char *leader_other;         /* a synonym of leader_alias, or NULL */
-    const char *follower_alias;       /* the name for the first non-leader, or NULL */
-    const char *setting;              /* "NAME=value" for all members, or NULL */
+    const char *first_alias;          /* another name for node1, or nullptr */
+    const char *leader_alias;         /* the name for the current leader; nullptr: no election */
+    const char *leader_other;         /* a synonym of leader_alias, or nullptr */
+    const char *follower_alias;       /* the name for the first non-leader, or nullptr */
+    const char *setting;              /* "NAME=value" for all members, or nullptr */
     const char *failover_node;        /* the members to kill for "survives a node" */
-    const char *failover_coordinator; /* the member to kill for "survives the coordinator", or NULL */
-    const char *write_kind;   /* for NET_HOLD: the messages that bring a write to a replica; NULL: all */
-    const char *leader_side;  /* the members that a demo's partition leaves with the leader, or NULL */
+    const char *failover_coordinator; /* the member to kill for "survives the coordinator", or nullptr */
+    const char *write_kind;   /* for NET_HOLD: the messages that bring a write to a replica; nullptr: all */
+    const char *leader_side;  /* the members that a demo's partition leaves with the leader, or nullptr */
     const char *queue_ending; /* follows a node's name in the name of its queue */
     struct part_queue queues[4];
 };
@@ -102,7 +102,8 @@ struct part_member {
     const char *role; /* the program's first argument; static */
 };
 
-/* The names and environment variables of the members of one kind. A variable that the kind lacks is NULL. */
+/* The names and environment variables of the members of one kind. A variable that the kind lacks is nullptr.
+ */
 struct member_settings {
     const char *role;
     const char *port;        /* the variable for the port at which it serves clients */
@@ -120,8 +121,8 @@ extern const struct member_settings member_settings[MEMBER_KINDS];
 /* All parts, from weak to strong. An entry without a name ends the list. */
 extern const struct part_plan part_plans[];
 
-/* Finds a part by its name, or by its folder as a shell completes it: "./parte3-sequencer/". NULL if there is
- * no such part. */
+/* Finds a part by its name, or by its folder as a shell completes it: "./parte3-sequencer/". nullptr if there
+ * is no such part. */
 const struct part_plan *part_plan_find(const char *name);
 
 /* True if the part with this name has one of these abilities (abilities.h). False for an unknown name. */

@@ -132,5 +132,5 @@ const struct part_plan part_plans[] = {
      .setting = "COORDINATION=lease",
      .pace = {.operations = 600, .rate = 20, .timeout_ms = 20000},
      .failover_coordinator = "leader"},
-    {.name = NULL},
+    {.name = nullptr},
 };

@@ -32,7 +32,7 @@ static const struct {
     {"timeout_ms", offsetof(struct run_options, timeout_ms), 0, UINT32_MAX},
 };
 
-_Static_assert(sizeof(unsigned) == sizeof(uint32_t), "the table treats timeout_ms and quiet_ms as unsigned");
+static_assert(sizeof(unsigned) == sizeof(uint32_t), "the table treats timeout_ms and quiet_ms as unsigned");
 
 /* ---- writing run.json ---- */
 
@@ -57,7 +57,7 @@ static cJSON *describe(const struct run_options *options)
 {
     static const char *const kinds[] = {"clean", "network", "node", "coordinator", "experiment"};
     cJSON *run = cJSON_CreateObject();
-    struct buffer events = {0};
+    struct buffer events = {};
 
     cJSON_AddStringToObject(run, "part", options->part);
     cJSON_AddStringToObject(run, "kind", kinds[run_kind_of(options)]);
@@ -76,7 +76,7 @@ static cJSON *describe(const struct run_options *options)
     if (options->write[0] != '\0') {
         cJSON_AddStringToObject(run, "write", options->write);
     }
-    if (options->is_short && options->rule != NULL) {
+    if (options->is_short && options->rule != nullptr) {
         document_add_text(run, "rule", text_of(options->rule));
     }
     if (run_has_quorum(options)) {
@@ -119,7 +119,7 @@ static cJSON *describe(const struct run_options *options)
 int run_write_description(const struct run_options *options, struct error *error)
 {
     const char *path = PATH_OF("%s/run.json", options->directory);
-    struct buffer json = {0};
+    struct buffer json = {};
 
     document_write(&json, describe(options));
     buffer_add_char(&json, '\n');
@@ -139,12 +139,12 @@ static int read_events(const struct json_member *member, struct schedule *schedu
 {
     int code = 0;
 
-    if (member == NULL || member->kind != JSON_STRING) {
+    if (member == nullptr || member->kind != JSON_STRING) {
         return error_set(error, ERROR_CONFIG, "\"events\" must be a string");
     }
     for (struct text rest = member->text; code == 0 && rest.length > 0; text_skip(&rest, ", ")) {
         const char *end = memmem(rest.bytes, rest.length, ", ", 2);
-        size_t length = end != NULL ? (size_t)(end - rest.bytes) : rest.length;
+        size_t length = end != nullptr ? (size_t)(end - rest.bytes) : rest.length;
         code = schedule_add_event(schedule, STRING_OF("%.*s", (int)length, rest.bytes), error);
         rest = (struct text){rest.bytes + length, rest.length - length};
     }
@@ -153,7 +153,7 @@ static int read_events(const struct json_member *member, struct schedule *schedu
 
 static int read_experiment(const struct json_member *member, struct run_options *options, struct error *error)
 {
-    if (member == NULL) {
+    if (member == nullptr) {
         return 0;
     }
     for (enum run_experiment experiment = EXPERIMENT_RACE; experiment < EXPERIMENT_COUNT; experiment++) {
@@ -167,8 +167,8 @@ static int read_experiment(const struct json_member *member, struct run_options 
 
 static int read_quorum(const struct json_member *member, struct run_options *options, struct error *error)
 {
-    if (member == NULL) {
-        options->quorum = NULL;
+    if (member == nullptr) {
+        options->quorum = nullptr;
     } else if (text_is(member->text, "none")) {
         options->quorum = "none";
     } else if (text_is(member->text, "majority")) {
@@ -183,7 +183,7 @@ static bool is_true(const struct json_object *object, const char *name)
 {
     const struct json_member *member = json_object_get(object, name);
 
-    return member != NULL && member->kind == JSON_BOOLEAN && text_is(member->text, "true");
+    return member != nullptr && member->kind == JSON_BOOLEAN && text_is(member->text, "true");
 }
 
 static int read_members(const struct json_object *object, struct run_options *options, struct error *error)
@@ -193,9 +193,9 @@ static int read_members(const struct json_object *object, struct run_options *op
     const struct json_member *write = json_object_get(object, "write");
     char name[200];
 
-    text_copy(name, sizeof name, part != NULL && part->kind == JSON_STRING ? part->text : text_of(""));
+    text_copy(name, sizeof name, part != nullptr && part->kind == JSON_STRING ? part->text : text_of(""));
     const struct part_plan *plan = part_plan_find(name);
-    if (plan == NULL) {
+    if (plan == nullptr) {
         return error_set(error, ERROR_CONFIG, "\"part\": \"%s\" is not a part", name);
     }
     *options = run_options_default(plan->name);
@@ -208,7 +208,7 @@ static int read_members(const struct json_object *object, struct run_options *op
     options->was_cut_short = is_true(object, "was_cut_short");
     options->is_short = is_true(object, "short");
     options->had_programs =
-        json_object_get(object, "programs") != NULL || json_object_get(object, "rule") != NULL;
+        json_object_get(object, "programs") != nullptr || json_object_get(object, "rule") != nullptr;
     for (size_t i = 0; i < COUNT_OF(numbers); i++) {
         int64_t number;
         if (!json_object_int(object, numbers[i].name, numbers[i].low, numbers[i].high, &number)) {
@@ -222,12 +222,12 @@ static int read_members(const struct json_object *object, struct run_options *op
     if (json_object_int(object, "heartbeat_timeout_ms", 1, UINT32_MAX, &chat_timeout_ms)) {
         options->chat_timeout_ms = (uint32_t)chat_timeout_ms;
     }
-    if (network == NULL || network->kind != JSON_OBJECT) {
+    if (network == nullptr || network->kind != JSON_OBJECT) {
         return error_set(error, ERROR_CONFIG, "\"network\" must be an object");
     }
     if (fault_settings_read_json(&options->network, network->text, error) != 0 ||
         read_experiment(json_object_get(object, "experiment"), options, error) != 0 ||
-        (write != NULL && short_set_write(options, write->text, error) != 0) ||
+        (write != nullptr && short_set_write(options, write->text, error) != 0) ||
         read_quorum(json_object_get(object, "quorum"), options, error) != 0 ||
         read_events(json_object_get(object, "events"), &options->schedule, error) != 0) {
         return error->code;
@@ -238,8 +238,8 @@ static int read_members(const struct json_object *object, struct run_options *op
 
 int run_read_description(const char *directory, struct run_options *options, struct error *error)
 {
-    struct json_object object = {0};
-    struct buffer json = {0};
+    struct json_object object = {};
+    struct buffer json = {};
     struct error cause;
     const char *path = PATH_OF("%s/run.json", directory);
 

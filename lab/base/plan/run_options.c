@@ -37,7 +37,7 @@ struct part_plan run_plan_of(const struct run_options *options)
 
 const char *run_program_title(const struct run_options *options)
 {
-    if (options->rule != NULL) {
+    if (options->rule != nullptr) {
         return basename(options->rule);
     }
     if (options->program_count > 0) {
@@ -48,7 +48,7 @@ const char *run_program_title(const struct run_options *options)
 
 static bool is_coordinator(const struct part_plan *plan, const char *name)
 {
-    if (plan->failover_coordinator == NULL) {
+    if (plan->failover_coordinator == nullptr) {
         return false;
     }
     return strcmp(name, plan->failover_coordinator) == 0 || text_is(text_of(name), plan->first_alias) ||
@@ -131,7 +131,7 @@ bool run_has_quorum(const struct run_options *options)
 bool run_needs_majority(const struct run_options *options)
 {
     if (run_has_quorum(options)) {
-        return options->quorum != NULL && text_is_caseless(text_of(options->quorum), "majority");
+        return options->quorum != nullptr && text_is_caseless(text_of(options->quorum), "majority");
     }
     return part_is_paxos(part_plan_find(options->part));
 }
@@ -142,16 +142,16 @@ bool run_can_stage(const struct run_options *options, enum run_experiment experi
     const char *coordinator = plan->failover_coordinator;
 
     if (experiment == EXPERIMENT_PARTITION) {
-        return plan->leader_alias != NULL && !plan->shares && options->writers >= PARTITION_SIDES;
+        return plan->leader_alias != nullptr && !plan->shares && options->writers >= PARTITION_SIDES;
     }
     if (experiment == EXPERIMENT_COST) {
-        return plan->title != NULL;
+        return plan->title != nullptr;
     }
-    if (plan->title == NULL || options->members[plan->applies] < 2 || options->writers < 2) {
+    if (plan->title == nullptr || options->members[plan->applies] < 2 || options->writers < 2) {
         return false;
     }
     if (experiment == EXPERIMENT_CRASH) { /* other runs may be using RabbitMQ */
-        return coordinator != NULL && part_plan_broker(coordinator) == 0;
+        return coordinator != nullptr && part_plan_broker(coordinator) == 0;
     }
     return experiment == EXPERIMENT_RACE || plan->applies == MEMBER_NODE;
 }

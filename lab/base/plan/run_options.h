@@ -56,7 +56,7 @@ struct run_options {
     bool outlasts_faults; /* the clients get more commands while a member recovers; run.json has the total */
     uint32_t chat_timeout_ms; /* the HEARTBEAT_TIMEOUT_MS that the lab sets for the chat, or 0 */
 
-    const char *quorum; /* the chat's QUORUM (run_has_quorum); NULL if a saved run does not name it */
+    const char *quorum; /* the chat's QUORUM (run_has_quorum); nullptr if a saved run does not name it */
 
     bool races;                     /* a staged race precedes the workload (run/staged_race.h) */
     bool is_failover_test;          /* a kill or a restart waits for its evidence (run/failover_timing.h) */
@@ -72,7 +72,7 @@ struct run_options {
      * wins. */
     const char *programs[RUN_PROGRAMS_MAX];
     unsigned program_count;
-    const char *rule;  /* the file of --rule, from which the lab builds the first program; or NULL */
+    const char *rule;  /* the file of --rule, from which the lab builds the first program; or nullptr */
     bool had_programs; /* run.json names programs; the lab never runs commands from a file */
 
     bool is_short;             /* the members run the part's short.c, or the short program in `rule` */

@@ -27,7 +27,7 @@ bool run_is_installed(void)
 {
     char folder[PATH_MAX];
 
-    return run_program_folder(folder, sizeof folder, NULL) == 0 && strcmp(basename(folder), "bin") == 0;
+    return run_program_folder(folder, sizeof folder, nullptr) == 0 && strcmp(basename(folder), "bin") == 0;
 }
 
 const char *run_rabbitmq_installer(void)
@@ -61,7 +61,7 @@ static bool go_up_to(const char *path, char *folder)
 {
     while (access(PATH_OF("%s/%s", folder, path), R_OK) != 0) {
         char *slash = strrchr(folder, '/');
-        if (slash == NULL) {
+        if (slash == nullptr) {
             return false;
         }
         *slash = '\0';
@@ -71,12 +71,12 @@ static bool go_up_to(const char *path, char *folder)
 
 bool run_find_above(const char *path, char *folder, size_t size)
 {
-    return getcwd(folder, size) != NULL && go_up_to(path, folder);
+    return getcwd(folder, size) != nullptr && go_up_to(path, folder);
 }
 
 bool run_find_sources(char *sources, size_t size)
 {
-    if (run_program_folder(sources, size, NULL) == 0 && go_up_to(SOURCES_MARK, sources)) {
+    if (run_program_folder(sources, size, nullptr) == 0 && go_up_to(SOURCES_MARK, sources)) {
         return true;
     }
     return run_find_above(SOURCES_MARK, sources, size);

@@ -7,9 +7,9 @@
 
 const char *schedule_action_name(enum schedule_action action)
 {
-    static const char *const names[] = {
-        [SCHEDULE_RESUME] = "resume", [SCHEDULE_KILL] = "kill",           [SCHEDULE_RESTART] = "restart",
-        [SCHEDULE_PAUSE] = "pause",   [SCHEDULE_PARTITION] = "partition", [SCHEDULE_HEAL] = "heal"};
+    static const char *const names[] = {[SCHEDULE_RESUME] = "resume",       [SCHEDULE_KILL] = "kill",
+                                        [SCHEDULE_RESTART] = "restart",     [SCHEDULE_PAUSE] = "pause",
+                                        [SCHEDULE_PARTITION] = "partition", [SCHEDULE_HEAL] = "heal"};
     return names[action];
 }
 
@@ -136,7 +136,7 @@ static bool read_period(struct text period, uint32_t *start_ms, uint32_t *end_ms
     if (end.length == 0 || !read_time(end, 0, end_ms)) {
         return false;
     }
-    unsigned unit_ms = strstr(end.bytes, "ms") != NULL ? 1 : 1000;
+    unsigned unit_ms = strstr(end.bytes, "ms") != nullptr ? 1 : 1000;
     return read_time(start, unit_ms, start_ms) && *start_ms < *end_ms;
 }
 
@@ -170,7 +170,7 @@ int schedule_add_event(struct schedule *schedule, const char *text, struct error
 {
     struct text rest = text_of(text);
     struct text name = text_take(&rest, ' ');
-    struct schedule_event event = {0};
+    struct schedule_event event = {};
 
     for (; rest.length > 0 && event.action <= SCHEDULE_PARTITION; event.action++) {
         if (text_is(name, schedule_action_name(event.action)) &&

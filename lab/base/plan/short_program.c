@@ -73,7 +73,7 @@ bool short_source_is_edited(const char *path, const char *part)
     } originals[] = {{"parte1", 0x86cf1e842d079123}, {"parte2", 0x7c33cd6f0b82743e},
                      {"parte3", 0xa20dfc1c55b45344}, {"parte4", 0x0649ee153690395a},
                      {"parte5", 0x1f352b5ef1a22ab2}, {"paxos", 0x1b9f6e40dcc7b4e0}};
-    struct buffer source = {0};
+    struct buffer source = {};
     bool is_edited = false;
 
     for (size_t i = 0; i < COUNT_OF(originals); i++) {
@@ -109,7 +109,7 @@ bool short_source_is(const char *path)
 const char *short_model_of(const char *part)
 {
     const struct part_plan *plan = part_plan_find(part);
-    const char *program = plan != NULL && plan->program != NULL ? plan->program : part;
+    const char *program = plan != nullptr && plan->program != nullptr ? plan->program : part;
 
     if (text_is_one_of(text_of(program), "paxos parte5")) {
         return program;
@@ -144,7 +144,7 @@ int short_source_check(const char *path, const char *part, struct error *error)
 
 static bool is_compiled(const char *path)
 {
-    struct buffer bytes = {0};
+    struct buffer bytes = {};
 
     file_read(path, PROGRAM_MAX, &bytes);
     struct text rest = buffer_text(&bytes);
@@ -158,7 +158,7 @@ int short_program_refuse(const char *command, const char *lab_command, const cha
 {
     struct text first_word = text_take(&(struct text){command, strlen(command)}, ' ');
     const char *equals = memchr(command, '=', first_word.length); /* as in node3=./short */
-    const char *start = equals != NULL ? equals + 1 : command;
+    const char *start = equals != nullptr ? equals + 1 : command;
     const char *path = PATH_OF("%.*s", (int)strcspn(start, " "), start);
 
     if (!is_compiled(path) && !short_source_is(path)) {

@@ -7,10 +7,10 @@
 
 #include <stdlib.h>
 
-static const char *const action_names[] = {
-    [ACTION_SEND] = "send",       [ACTION_DELIVER] = "deliver",    [ACTION_HOLD] = "hold",
-    [ACTION_DISCARD] = "discard", [ACTION_RECORD] = "record",      [ACTION_REFUSE] = "refuse",
-    [ACTION_RECOVER] = "recover", [ACTION_STEP_DOWN] = "step_down"};
+static const char *const action_names[] = {[ACTION_SEND] = "send",       [ACTION_DELIVER] = "deliver",
+                                           [ACTION_HOLD] = "hold",       [ACTION_DISCARD] = "discard",
+                                           [ACTION_RECORD] = "record",   [ACTION_REFUSE] = "refuse",
+                                           [ACTION_RECOVER] = "recover", [ACTION_STEP_DOWN] = "step_down"};
 
 /* The members of an action. Each may be absent. */
 struct written_action {
@@ -21,11 +21,11 @@ struct written_action {
 void rule_answer_add(struct buffer *out, const struct action *action)
 {
     json_add_string(out, "{\"action\":", text_of(action_names[action->type]));
-    if (action->message != NULL) {
+    if (action->message != nullptr) {
         rule_add_message(out, action->message);
     }
-    if (action->type == ACTION_SEND && action->message != NULL &&
-        action->message->route.receiver_id.bytes != NULL) {
+    if (action->type == ACTION_SEND && action->message != nullptr &&
+        action->message->route.receiver_id.bytes != nullptr) {
         json_add_string(out, ",\"to\":", action->message->route.receiver_id);
     }
     buffer_add_char(out, '}');
@@ -59,7 +59,7 @@ void rule_host_free(struct rule_host *host)
         message_unref(host->unsent[i].command);
     }
     free(host->unsent);
-    *host = (struct rule_host){0};
+    *host = (struct rule_host){};
 }
 
 static struct message *carry(const struct message *command, const struct message *content)
@@ -85,11 +85,11 @@ static void send_in_vain(struct rule_host *host, const struct message *command, 
 /* Returns what the node sends for the rule's message. The caller holds a reference to it. */
 static struct message *find_carrier(struct rule_host *host, struct message *message, struct actions *out)
 {
-    struct unsent_command *last = NULL;
+    struct unsent_command *last = nullptr;
     bool is_last_new = false;
 
-    for (struct unsent_command *each = host->unsent; each != NULL && each < host->unsent + host->unsent_count;
-         each++) {
+    for (struct unsent_command *each = host->unsent;
+         each != nullptr && each < host->unsent + host->unsent_count; each++) {
         struct text uuid = each->command->message_uuid;
         bool is_inside = rule_message_is_free(message) && text_contains(message->stamp, uuid);
         if (is_inside && is_last_new) {
@@ -101,7 +101,7 @@ static struct message *find_carrier(struct rule_host *host, struct message *mess
         }
         each->is_sent |= is_inside || text_equal(message->message_uuid, uuid);
     }
-    return last != NULL ? carry(last->command, message) : message_ref(message);
+    return last != nullptr ? carry(last->command, message) : message_ref(message);
 }
 
 /* ---- one action ---- */
@@ -111,9 +111,9 @@ static struct message *find_carrier(struct rule_host *host, struct message *mess
 static int check_send(const struct rule_host *host, const struct message *message, struct error *error)
 {
     const struct message sent = message_sent_by(message, host->node_id);
-    struct buffer wire = {0};
+    struct buffer wire = {};
 
-    if (message->stamp.bytes != NULL) {
+    if (message->stamp.bytes != nullptr) {
         message_encode(&sent, &wire);
     }
     size_t length = wire.length;
@@ -124,8 +124,9 @@ static int check_send(const struct rule_host *host, const struct message *messag
             "the message has %zu bytes on the wire, and the limit is %zu: send less in each message", length,
             host->message_max);
     }
-    return host->members != NULL ? message_check_receiver(message, host->members, host->member_count, error)
-                                 : 0;
+    return host->members != nullptr
+               ? message_check_receiver(message, host->members, host->member_count, error)
+               : 0;
 }
 
 static int add_send(struct rule_host *host, struct message *message, struct text to, struct actions *out,
@@ -136,7 +137,7 @@ static int add_send(struct rule_host *host, struct message *message, struct text
                          "in parts 3 and 4, send only the command itself; it may have further fields");
     }
     struct message *carrier = find_carrier(host, message, out);
-    if (to.bytes != NULL) {
+    if (to.bytes != nullptr) {
         actions_send_to(out, carrier, to);
     } else {
         actions_add(out, ACTION_SEND, carrier);
@@ -152,7 +153,7 @@ static int add_readable(enum action_type type, struct text json, struct actions 
     struct error cause;
     struct message *message = message_decode(json, SIZE_MAX, &cause);
 
-    if (message == NULL) {
+    if (message == nullptr) {
         error_set(error, cause.code, "%s takes a command as submit got it, with all its fields",
                   action_names[type]);
         error_because_of(error, &cause);
@@ -178,10 +179,10 @@ static int add_action(struct rule_host *host, const struct written_action *writt
                          text_precision(written->name, 40), written->name.bytes);
     }
     if (type == ACTION_RECOVER || type == ACTION_STEP_DOWN) {
-        actions_add(out, type, NULL);
+        actions_add(out, type, nullptr);
         return 0;
     }
-    if (written->message.bytes == NULL) {
+    if (written->message.bytes == nullptr) {
         return error_set(error, ERROR_FIELD_MISSING, "%s without a message", action_names[type]);
     }
     struct message *message = rule_message_pack(written->message, host->node_id);
@@ -242,13 +243,13 @@ static int read_action(struct rule_host *host, struct text item, struct written_
             written->place = unquote(value);
         }
     }
-    if (!json_scan_end(&scan) || written->name.bytes == NULL) {
+    if (!json_scan_end(&scan) || written->name.bytes == nullptr) {
         return error_set(error, ERROR_FIELD_MISSING, "an action must be an object with the field \"action\"");
     }
     if (!text_is(written->name, "state")) {
         return add_action(host, written, out, error);
     }
-    if (host->set_state != NULL) {
+    if (host->set_state != nullptr) {
         read_state(item, host->set_state);
     }
     return 0;
@@ -284,7 +285,7 @@ static int read_answer(struct rule_host *host, struct text line, struct actions 
 
 void rule_answer_take(struct rule_host *host, struct text event, struct text answer, struct actions *out)
 {
-    struct buffer place = {0};
+    struct buffer place = {};
     struct error error;
 
     if (read_answer(host, answer, out, &place, &error) != 0) {

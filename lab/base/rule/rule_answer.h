@@ -20,7 +20,7 @@ struct rule_host {
     struct unsent_command {
         struct message *command;
         bool is_sent;
-    } * unsent;
+    } *unsent;
     size_t unsent_count, unsent_capacity;
 };
 

@@ -12,8 +12,8 @@
 void rule_failure_record(struct text place, const char *problem)
 {
     const char *path = secure_getenv(RULE_FAILURE_VARIABLE); /* a simulated node has another getenv */
-    int file = path != NULL ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666) : -1;
-    struct buffer event = {0};
+    int file = path != nullptr ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666) : -1;
+    struct buffer event = {};
 
     if (file < 0) {
         return;
@@ -30,21 +30,21 @@ static void keep_first(const struct json_object *event, const char *name, char *
 {
     const struct json_member *member = json_object_value(event, name);
 
-    if (out[0] == '\0' && member != NULL) {
+    if (out[0] == '\0' && member != nullptr) {
         text_copy(out, size, text_cut(member->text, size - 1));
     }
 }
 
 bool rule_failure_read(const char *path, struct error *error)
 {
-    struct buffer lines = {0};
-    struct json_object event = {0};
+    struct buffer lines = {};
+    struct json_object event = {};
     char place[80] = "";
     char problem[230] = "";
 
     file_read(path, EVENTS_MAX, &lines);
     for (struct text rest = buffer_text(&lines); rest.length > 0;) {
-        json_object_read(&event, text_take(&rest, '\n'), NULL);
+        json_object_read(&event, text_take(&rest, '\n'), nullptr);
         keep_first(&event, "at", place, sizeof place);
         keep_first(&event, "problem", problem, sizeof problem);
     }

@@ -41,7 +41,7 @@ static bool is_known(struct text name, struct text value, bool is_command)
         return text_is_one_of(name, "command_type sender_id");
     }
     if (text_is(name, "timestamp")) {
-        return strchr("-0123456789", value.bytes[0]) != NULL && value.length <= MESSAGE_TIMESTAMP_MAX;
+        return strchr("-0123456789", value.bytes[0]) != nullptr && value.length <= MESSAGE_TIMESTAMP_MAX;
     }
     if (text_is_one_of(name, "seq epoch")) {
         return text_to_int(value, text_is(name, "seq") ? 0 : MESSAGE_NO_EPOCH + 1, INT64_MAX, &number);
@@ -76,26 +76,26 @@ static void split(struct text json, bool is_command, struct buffer *known, struc
     }
 }
 
-/* Returns NULL unless the known members make a valid message of that kind. */
+/* Returns nullptr unless the known members make a valid message of that kind. */
 static struct message *decode_known(struct text json, bool is_command, struct buffer *own)
 {
-    struct buffer known = {0};
+    struct buffer known = {};
 
     buffer_clear(own);
     split(json, is_command, &known, own);
-    struct message *message = message_decode(buffer_text(&known), SIZE_MAX, NULL);
+    struct message *message = message_decode(buffer_text(&known), SIZE_MAX, nullptr);
     buffer_free(&known);
-    if (message != NULL && (message->command_type != COMMAND_RULE) != is_command) {
+    if (message != nullptr && (message->command_type != COMMAND_RULE) != is_command) {
         message_unref(message);
-        return NULL;
+        return nullptr;
     }
     return message;
 }
 
 static struct message *stamp_with_text(struct message fields, const char *mark, struct text json)
 {
-    struct buffer text = {0};
-    struct buffer stamp = {0};
+    struct buffer text = {};
+    struct buffer stamp = {};
 
     json_add_value(&text, mark, json);
     json_write_string(&stamp, buffer_text(&text));
@@ -112,15 +112,15 @@ struct message *rule_message_pack(struct text json, struct text node)
                                       .value = text_of("null"),
                                       .sender_id = node,
                                       .seq = MESSAGE_NO_SEQ};
-    struct buffer own = {0};
+    struct buffer own = {};
     struct message *known = decode_known(json, true, &own);
-    bool is_command = known != NULL;
+    bool is_command = known != nullptr;
     struct message *packed;
 
     if (!is_command) {
         known = decode_known(json, false, &own);
     }
-    if (known != NULL && own.length == 0) {
+    if (known != nullptr && own.length == 0) {
         packed = message_ref(known);
     } else if (is_command) {
         packed = stamp_with_text(*known, STAMP_WITH_FIELDS, buffer_text(&own));
@@ -179,10 +179,10 @@ static void merge(struct buffer *out, struct text object, struct text other, con
 /* The rule's timestamp replaces the node's default, and a sequencer's number replaces that of the rule. */
 static void add_command_with(struct buffer *out, struct message command, struct text own)
 {
-    struct buffer known = {0};
-    struct buffer all = {0};
+    struct buffer known = {};
+    struct buffer all = {};
 
-    command.stamp = text_of(NULL);
+    command.stamp = text_of(nullptr);
     message_encode(&command, &known);
     merge(&all, buffer_text(&known), own, "timestamp");
     merge(&all, own, buffer_text(&known), "seq epoch");
@@ -195,10 +195,10 @@ static void add_command_with(struct buffer *out, struct message command, struct 
 void rule_add_message(struct buffer *out, const struct message *message)
 {
     struct message content = *message;
-    struct buffer room = {0};
+    struct buffer room = {};
     struct text own;
 
-    content.route = (struct message_route){0};
+    content.route = (struct message_route){};
     buffer_add_string(out, ",\"message\":");
     if (!unpack(message->stamp, &room, &own)) {
         message_encode(&content, out);

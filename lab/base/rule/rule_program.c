@@ -49,11 +49,11 @@ static struct rule_program *find_or_start(struct text node)
     const char *command = getenv(RULE_PROGRAM_VARIABLE);
     struct rule_program *program = programs;
 
-    while (program != NULL && !text_is(node, program->node)) {
+    while (program != nullptr && !text_is(node, program->node)) {
         program = program->next;
     }
-    if (program == NULL) {
-        if (command == NULL || command[0] == '\0') {
+    if (program == nullptr) {
+        if (command == nullptr || command[0] == '\0') {
             fprintf(stderr, _("%s must name the program that is the rule\n"), RULE_PROGRAM_VARIABLE);
             exit(EXIT_FAILURE);
         }
@@ -76,8 +76,8 @@ static const char *quote(char line[QUOTED + 1], struct text text)
     return line;
 }
 
-_Noreturn void rule_give_up(struct text event, struct text answer, const char *place, const char *problem,
-                            int status)
+[[noreturn]] void rule_give_up(struct text event, struct text answer, const char *place, const char *problem,
+                               int status)
 {
     char line[QUOTED + 1];
 
@@ -103,7 +103,7 @@ static enum dialogue_status await_line(struct rule_program *program, int64_t tim
     enum dialogue_status status;
 
     while ((status = dialogue_read_within(dialogue, TURN_MS, line)) == DIALOGUE_WAITS) {
-        struct activity activity = {0};
+        struct activity activity = {};
         activity_add(&activity, dialogue->pid);
         /* A turn counts at most once, also if several threads have computed. */
         int64_t computed_ms = MIN(MAX(activity.used_ms - used_before_ms, 0), TURN_MS);
@@ -116,7 +116,7 @@ static enum dialogue_status await_line(struct rule_program *program, int64_t tim
     return status;
 }
 
-/* Reads the answer to one event. Returns NULL, or a sentence that says what went wrong. */
+/* Reads the answer to one event. Returns nullptr, or a sentence that says what went wrong. */
 static const char *read_line(struct rule_program *program, struct text *answer)
 {
     int64_t timeout_ms = program->has_answered ? RULE_PATIENCE_MS : START_TIMEOUT_MS;
@@ -129,7 +129,7 @@ static const char *read_line(struct rule_program *program, struct text *answer)
     struct text unread = dialogue_unread(&program->dialogue);
     if (status == DIALOGUE_ANSWERED) {
         program->has_answered = true;
-        return unread.length > 0 ? _("more than one line for one event") : NULL;
+        return unread.length > 0 ? _("more than one line for one event") : nullptr;
     }
     *answer = unread;
     if (status == DIALOGUE_ENDED) {
@@ -152,12 +152,12 @@ struct text rule_program_ask(struct text node, struct text event)
 
     buffer_add_text(&program->dialogue.questions, event);
     const char *problem = read_line(program, &answer);
-    for (int i = 0; i < REPEATS_MAX && problem == NULL && text_is(answer, "again"); i++) {
+    for (int i = 0; i < REPEATS_MAX && problem == nullptr && text_is(answer, "again"); i++) {
         program->has_answered = false;
         buffer_add_text(&program->dialogue.questions, event);
         problem = read_line(program, &answer);
     }
-    if (problem != NULL) {
+    if (problem != nullptr) {
         rule_give_up(event, answer, "", problem, program->late ? RULE_PROGRAM_LATE : EXIT_FAILURE);
     }
     return answer;

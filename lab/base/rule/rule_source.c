@@ -6,8 +6,9 @@
 
 enum rule_language rule_source_language(const char *path)
 {
-    static const char *const patterns[] = {
-        [RULE_IN_C] = "?*.c", [RULE_IN_PYTHON] = "?*.py", [RULE_IN_JAVA] = "?*.java"};
+    static const char *const patterns[] = {[RULE_IN_C] = "?*.c",
+                                           [RULE_IN_PYTHON] = "?*.py",
+                                           [RULE_IN_JAVA] = "?*.java"};
 
     for (enum rule_language language = RULE_IN_C; language <= RULE_IN_JAVA; language++) {
         if (fnmatch(patterns[language], basename(path), FNM_CASEFOLD) == 0) {
@@ -22,7 +23,7 @@ struct text rule_source_stem(const char *path)
     const char *name = basename(path);
     const char *dot = strrchr(name, '.');
 
-    return dot != NULL ? (struct text){name, (size_t)(dot - name)} : text_of(name);
+    return dot != nullptr ? (struct text){name, (size_t)(dot - name)} : text_of(name);
 }
 
 /* `message` follows FILE:LINE:, and may begin with a column. Its first field is the kind, such as "fatal

@@ -11,7 +11,7 @@ void rule_watch_prepare(const char *folder)
 {
     char absolute[PATH_MAX]; /* the rule may change its working directory */
 
-    if (realpath(folder, absolute) != NULL) {
+    if (realpath(folder, absolute) != nullptr) {
         setenv(RULE_WATCH_VARIABLE, PATH_OF("%s/watch", absolute), 1);
     }
 }
@@ -20,7 +20,7 @@ void rule_watch_begin(void)
 {
     const char *path = getenv(RULE_WATCH_VARIABLE);
 
-    if (path != NULL) {
+    if (path != nullptr) {
         (void)file_replace(path, text_of(""), 0666);
     }
 }
@@ -28,11 +28,11 @@ void rule_watch_begin(void)
 bool rule_watch_end(struct buffer *sentence)
 {
     const char *path = getenv(RULE_WATCH_VARIABLE);
-    FILE *notes = path != NULL ? fopen(path, "r") : NULL;
+    FILE *notes = path != nullptr ? fopen(path, "r") : nullptr;
     char what[64];
     char place[256];
 
-    if (notes == NULL) {
+    if (notes == nullptr) {
         return false;
     }
     bool is_found = fscanf(notes, "%63s %255[^\n]", what, place) == 2;

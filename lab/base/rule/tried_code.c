@@ -14,11 +14,11 @@ static bool find_entry(struct text code, char path[PATH_MAX])
     const char *cache = getenv("XDG_CACHE_HOME");
     const char *home = getenv("HOME");
 
-    if (cache != NULL && cache[0] == '/') {
+    if (cache != nullptr && cache[0] == '/') {
         path_format(path, "%s/ordem-tried/%016" PRIx64, cache, random_hash(code));
         return true;
     }
-    if (home != NULL && home[0] == '/') {
+    if (home != nullptr && home[0] == '/') {
         path_format(path, "%s/.cache/ordem-tried/%016" PRIx64, home, random_hash(code));
         return true;
     }
@@ -30,7 +30,7 @@ void tried_code_add(struct text code)
     char path[PATH_MAX];
 
     if (!tried_code_has(code) && find_entry(code, path) &&
-        directory_make(FOLDER_OF(path), "HOME", NULL) == 0) {
+        directory_make(FOLDER_OF(path), "HOME", nullptr) == 0) {
         (void)file_replace(path, code, 0600); /* without this record, `lab live` only asks */
     }
 }
@@ -38,7 +38,7 @@ void tried_code_add(struct text code)
 bool tried_code_has(struct text code)
 {
     char path[PATH_MAX];
-    struct buffer known = {0};
+    struct buffer known = {};
     bool is_known = find_entry(code, path) && file_read(path, code.length, &known) == 0 &&
                     text_equal(buffer_text(&known), code);
 

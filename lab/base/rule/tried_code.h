@@ -8,8 +8,6 @@
 
 #include "common/base/text.h"
 
-#include <stdbool.h>
-
 /* `code` is the text of a file, or the absolute path of an exercise. Does nothing without a writable cache.
  */
 void tried_code_add(struct text code);

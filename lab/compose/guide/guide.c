@@ -120,7 +120,7 @@ static void note_clock_round(struct guide *guide, const struct log_record *line)
         guide->may_repeat = true;
     } else if (is_round && !text_is(line->level, "debug") && guide->may_repeat) {
         guide->may_repeat = false;
-        guide->leader = NULL;
+        guide->leader = nullptr;
         post_table_repeat(&guide->post, line->wall_us);
     }
 }
@@ -196,7 +196,7 @@ static bool await(struct guide *guide, bool (*condition)(const struct guide *), 
 /* Prints nothing if the same members were named last time. */
 static void print_exited_members(struct guide *guide)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
 
     for (size_t i = 0; i < guide->members.count; i++) {
         if (readiness_has_exited(&guide->readiness, i)) {
@@ -214,8 +214,8 @@ static void print_exited_members(struct guide *guide)
 /* A member that refuses its settings exits before it logs its start. */
 static void print_unready_members(const struct guide *guide)
 {
-    struct buffer down = {0};
-    struct buffer starting = {0};
+    struct buffer down = {};
+    struct buffer starting = {};
 
     readiness_list(&guide->readiness, MEMBER_IS_DOWN, &down);
     readiness_list(&guide->readiness, MEMBER_IS_STARTING, &starting);
@@ -319,10 +319,10 @@ static bool is_race_table_due(const struct guide *guide, int64_t last_line_us)
 /* A follower of the short Parte 4 may take over, too. */
 static void print_new_leader(struct guide *guide)
 {
-    bool may_change = guide->plan->leader_alias != NULL || guide->plan->is_short;
-    const char *leader = may_change ? readiness_leader(&guide->readiness) : NULL;
+    bool may_change = guide->plan->leader_alias != nullptr || guide->plan->is_short;
+    const char *leader = may_change ? readiness_leader(&guide->readiness) : nullptr;
 
-    if (leader == NULL) {
+    if (leader == nullptr) {
         return;
     }
     bool has_new_write = guide_steps_choose_proposer(&guide->steps, leader);
@@ -363,9 +363,8 @@ static void follow_group(struct guide *guide)
 
 /* ---- the race, and the steps ---- */
 
-static bool never(const struct guide *guide)
+static bool never(const struct guide *)
 {
-    (void)guide;
     return false;
 }
 
@@ -496,17 +495,17 @@ static void run_guide(struct guide *guide)
 
 static int read_arguments(struct guide *guide, int argc, char **argv, struct error *error)
 {
-    static const struct option known[] = {{"short", no_argument, NULL, 's'}, {NULL}};
+    static const struct option known[] = {{"short", no_argument, nullptr, 's'}, {nullptr}};
     bool is_short = false;
     int letter;
     int wants_race;
 
     opterr = optind = 0;
-    while ((letter = getopt_long(argc, argv, "", known, NULL)) == 's') {
+    while ((letter = getopt_long(argc, argv, "", known, nullptr)) == 's') {
         is_short = true;
     }
-    guide->plan = optind < argc ? part_plan_find(argv[optind]) : NULL;
-    if (letter != -1 || guide->plan == NULL) {
+    guide->plan = optind < argc ? part_plan_find(argv[optind]) : nullptr;
+    if (letter != -1 || guide->plan == nullptr) {
         error_set(error, ERROR_CONFIG, "usage: lab guide PART [--short] [MEMBER…]");
         return ERROR_CONFIG;
     }
@@ -525,7 +524,7 @@ static int read_arguments(struct guide *guide, int argc, char **argv, struct err
 static int open_guide(struct guide *guide, struct group_seat *seat, struct error *error)
 {
     guide->folder = group_log_folder(error);
-    if (guide->folder == NULL ||
+    if (guide->folder == nullptr ||
         (!seat->is_taken && group_folder_join(seat, guide->folder, "guide", error) != 0)) {
         return error->code;
     }
@@ -564,8 +563,8 @@ static bool guide_group(int argc, char **argv, struct group_seat *seat, struct e
 
 int guide_command(int argc, char **argv)
 {
-    struct group_seat seat = {0};
-    struct error error = {0};
+    struct group_seat seat = {};
+    struct error error = {};
 
     while (guide_group(argc, argv, &seat, &error)) {
         puts(_("\nMEMBERS has changed, so the guide begins again."));

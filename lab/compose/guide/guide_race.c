@@ -134,7 +134,7 @@ int guide_race_open(struct guide_race *race, uv_loop_t *loop, struct error *erro
 int guide_race_begin_lag(struct guide_race *race, struct error *error)
 {
     /* The members log neither kind of lag until it delays a command. */
-    race->has_users_network = race->with_settings != 0 || config_text("LAG_MS", NULL) != NULL ||
+    race->has_users_network = race->with_settings != 0 || config_text("LAG_MS", nullptr) != nullptr ||
                               access(PATH_OF_FAULTS(race), F_OK) == 0;
 
     if (race->has_users_network || !guide_race_writes_at_two_nodes(race->plan)) {

@@ -47,7 +47,7 @@ static void print_prompt(const struct guide_steps *steps, size_t replica)
 
 static bool is_set(const char *variable)
 {
-    return config_text(variable, NULL) != NULL;
+    return config_text(variable, nullptr) != nullptr;
 }
 
 /* ---- the experiments ---- */
@@ -157,7 +157,7 @@ void guide_steps_print_leader(const struct guide_steps *steps, const char *leade
     if (plan->is_short) {
         guide_suggest(steps, STRING_OF(_("%s To type there:"), news),
                       STRING_OF("%s attach %s", steps->compose, leader));
-    } else if (dead != NULL) {
+    } else if (dead != nullptr) {
         guide_print_sentence(steps, STRING_OF(_("%s To start %s again:"), news, dead));
         print_docker(steps, "start", dead);
     } else {
@@ -180,7 +180,7 @@ static void print_experiments(const struct guide_steps *steps, const char *leade
 {
     const struct part_plan *plan = steps->group->plan;
 
-    if (plan->leader_alias == NULL) {
+    if (plan->leader_alias == nullptr) {
         print_demo(steps);
         fputc('\n', steps->page.out);
         if (plan->first_takes_sets) {
@@ -195,7 +195,7 @@ static void print_experiments(const struct guide_steps *steps, const char *leade
     } else {
         print_post(steps);
     }
-    if (leader != NULL) {
+    if (leader != nullptr) {
         guide_steps_print_leader(steps, leader);
     }
     fputc('\n', steps->page.out);
@@ -207,7 +207,7 @@ static void print_short_steps(const struct guide_steps *steps, const char *leade
     guide_print_sentence(steps, _("The nodes run short.c, with your edits."));
     guide_suggest(steps, _("In another terminal, type at a node, or judge the logs:"),
                   STRING_OF("%s attach %s", steps->compose,
-                            leader != NULL ? leader : steps->replicas.items[0]));
+                            leader != nullptr ? leader : steps->replicas.items[0]));
     print_command(steps, STRING_OF("%s run --rm compare", steps->compose));
     guide_print_sentence(steps, _("Ctrl-P Ctrl-Q leaves that node running."));
 }
@@ -290,7 +290,7 @@ void guide_steps_save(const struct guide_steps *steps, const char *leader)
     struct guide_steps saved = *steps;
 
     saved.page.out = fopen(PATH_OF("%s/" GROUP_STEPS, steps->group->folder), "we");
-    if (saved.page.out != NULL) { /* otherwise, the command that reads the file reports its absence */
+    if (saved.page.out != nullptr) { /* otherwise, the command that reads the file reports its absence */
         guide_steps_print(&saved, leader);
         fclose(saved.page.out);
     }

@@ -21,7 +21,7 @@ void guide_print_sentence(const struct guide_steps *steps, const char *sentence)
 /* Prints a sentence, and a command below it. */
 void guide_suggest(const struct guide_steps *steps, const char *purpose, const char *command);
 
-/* `leader` is NULL if no member leads. */
+/* `leader` is nullptr if no member leads. */
 void guide_steps_print(const struct guide_steps *steps, const char *leader);
 
 /* Prints the first step, and the way to the others. */

@@ -4,7 +4,7 @@
 
 struct writes writes_of_key(const struct compared *replicas, size_t key)
 {
-    struct writes writes = {0};
+    struct writes writes = {};
 
     for (size_t r = 0; r < replicas->count; r++) {
         const struct steps *latest = &replicas->items[r]->steps[key];
@@ -12,7 +12,7 @@ struct writes writes_of_key(const struct compared *replicas, size_t key)
         for (size_t i = 0; i < latest->count; i++) {
             writes.items[writes.count++] = &latest->items[i].write;
         }
-        if (held != NULL) {
+        if (held != nullptr) {
             writes.items[writes.count++] = held;
         }
     }
@@ -35,7 +35,7 @@ static bool is_overwritten(const struct compared *replicas, size_t key, const st
 static const struct logged_write *find_lacking_write(const struct compared *replicas, size_t key)
 {
     const struct writes writes = writes_of_key(replicas, key);
-    const struct logged_write *newest = NULL;
+    const struct logged_write *newest = nullptr;
 
     for (size_t i = 0; i < writes.count; i++) {
         const struct logged_write *write = writes.items[i];
@@ -73,18 +73,18 @@ static enum agreement compare_two(const struct watched_replica *one, const struc
     const struct logged_write *here = watched_held_write(one, key);
     const struct logged_write *there = watched_held_write(other, key);
 
-    if (value_here == NULL || value_there == NULL) {
+    if (value_here == nullptr || value_there == nullptr) {
         return AGREEMENT_OPEN;
     }
     if (strcmp(value_here, value_there) == 0) {
         return AGREEMENT_HOLDS;
     }
-    if ((there != NULL && !watched_has_settled(one, key, there)) ||
-        (here != NULL && !watched_has_settled(other, key, here))) {
+    if ((there != nullptr && !watched_has_settled(one, key, there)) ||
+        (here != nullptr && !watched_has_settled(other, key, here))) {
         return AGREEMENT_OPEN;
     }
-    bool one_discarded = there != NULL && watched_has_discarded(one, key, there);
-    bool other_discarded = here != NULL && watched_has_discarded(other, key, here);
+    bool one_discarded = there != nullptr && watched_has_discarded(one, key, there);
+    bool other_discarded = here != nullptr && watched_has_discarded(other, key, here);
     if (!one_discarded && !other_discarded) {
         return compare_earlier_writes(&one->store.values[key], &other->store.values[key]);
     }
@@ -102,7 +102,7 @@ static const struct logged_write *find_discarded_write(const struct watched_repl
 {
     const struct logged_write *there = watched_held_write(other, key);
 
-    return there != NULL && watched_has_discarded(one, key, there) ? there : watched_held_write(one, key);
+    return there != nullptr && watched_has_discarded(one, key, there) ? there : watched_held_write(one, key);
 }
 
 struct comparison replicas_compare(const struct compared *replicas, size_t key)
@@ -135,7 +135,7 @@ struct key_verdict key_verdict_of(const struct compared *replicas, size_t key)
     if (comparison.worst == AGREEMENT_SUSPENDED) {
         return (struct key_verdict){KEY_DISCARDED, comparison.discarded};
     }
-    if (lacking != NULL) {
+    if (lacking != nullptr) {
         return (struct key_verdict){KEY_BEHIND, lacking};
     }
     if (comparison.worst == AGREEMENT_UNEVEN) {

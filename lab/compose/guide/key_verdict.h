@@ -33,7 +33,7 @@ enum agreement {
 /* The result for all pairs of replicas. */
 struct comparison {
     enum agreement worst;
-    const struct logged_write *discarded; /* of a pair with AGREEMENT_SUSPENDED, or NULL */
+    const struct logged_write *discarded; /* of a pair with AGREEMENT_SUSPENDED, or nullptr */
     struct pair {
         size_t one, other;                           /* indexes in `struct compared` */
     } broken[REPLICAS_MAX * (REPLICAS_MAX - 1) / 2]; /* those with AGREEMENT_BROKEN */

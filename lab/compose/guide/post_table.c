@@ -32,7 +32,7 @@ static bool is_bot(struct text user)
 static void begin_post(struct watched_post *post, const struct log_record *line)
 {
     struct text text = text_is(line->command_type, "publish") ? line->value : text_of(_("(private message)"));
-    struct buffer words = {0};
+    struct buffer words = {};
 
     *post = (struct watched_post){.epoch = line->epoch, .seq = line->seq};
     buffer_add_format(&words, "#%" PRId64 " %.*s: ", line->seq, (int)line->sender_id.length,

@@ -42,7 +42,7 @@ struct shown_steps {
 struct table {
     const struct replica_values *values;
     const struct page *page;
-    const char *only_key; /* or NULL */
+    const char *only_key; /* or nullptr */
     struct compared running;
     struct shown_steps steps[REPLICAS_MAX]; /* by the index in `running` */
 
@@ -82,7 +82,7 @@ static bool belongs_in_table(const struct table *table, const struct table_key *
 {
     const struct watched_key *watched = &table->values->keys[key->index];
 
-    if (table->only_key != NULL) {
+    if (table->only_key != nullptr) {
         return strcmp(watched->name, table->only_key) == 0;
     }
     return !replica_values_is_hidden(table->values, key->index) &&
@@ -91,7 +91,7 @@ static bool belongs_in_table(const struct table *table, const struct table_key *
 
 static void choose_keys(struct table *table)
 {
-    struct table_key *newest = NULL;
+    struct table_key *newest = nullptr;
 
     for (size_t index = 0; index < table->values->key_count; index++) {
         const struct watched_key *watched = &table->values->keys[index];
@@ -100,12 +100,12 @@ static void choose_keys(struct table *table)
         if (!belongs_in_table(table, key)) {
             continue;
         }
-        if (watched->has_news && (newest == NULL || key->rank > newest->rank)) {
+        if (watched->has_news && (newest == nullptr || key->rank > newest->rank)) {
             newest = key;
         }
         table->key_count++;
     }
-    if (newest != NULL) {
+    if (newest != nullptr) {
         newest->is_newest = true;
     }
     table->shown_count = MIN(table->key_count, KEYS_SHOWN);
@@ -151,7 +151,7 @@ static int compare_steps(const void *a, const void *b)
 
 static struct shown_steps choose_steps(const struct table *table, const struct watched_replica *replica)
 {
-    struct shown_steps shown = {0};
+    struct shown_steps shown = {};
 
     for (const struct table_key *key = table->keys; key < table->keys + table->shown_count; key++) {
         const struct steps *latest = &replica->steps[key->index];
@@ -201,7 +201,7 @@ static void add_value(struct buffer *out, const struct table *table, size_t key,
     for (size_t r = 0; r < table->running.count; r++) {
         const char *held = watched_value(table->running.items[r], key);
         shortening_compare(&value,
-                           held != NULL && held[0] != '\0' ? value_as_shown(&others, held) : value.text);
+                           held != nullptr && held[0] != '\0' ? value_as_shown(&others, held) : value.text);
     }
     shortening_add(out, &value, VALUE_WIDTH);
 }
@@ -238,7 +238,7 @@ static void add_origin(struct column *column, const struct watched_replica *repl
 static void add_step(struct column *column, const struct table *table, const struct shown_step *shown)
 {
     const struct step *step = shown->step;
-    struct buffer command = {0};
+    struct buffer command = {};
 
     if (step->write.seq != LOG_RECORD_NO_NUMBER) {
         buffer_add_format(&command, "#%" PRId64 " ", step->write.seq);
@@ -280,7 +280,7 @@ static void add_steps(struct column *column, const struct table *table, size_t r
 static bool steps_fit(const struct table *table)
 {
     for (size_t r = 0; r < table->running.count; r++) {
-        struct column column = {0};
+        struct column column = {};
         add_steps(&column, table, r);
         column_fit(&column, 0, SIZE_MAX);
         if (column.width > table->column_width) {
@@ -294,9 +294,9 @@ static void add_held_value(struct column *column, const struct table *table,
                            const struct watched_replica *replica, size_t key)
 {
     const char *held = watched_value(replica, key);
-    struct buffer name = {0};
-    struct buffer value = {0};
-    struct buffer cell = {0};
+    struct buffer name = {};
+    struct buffer value = {};
+    struct buffer cell = {};
 
     add_key_name(&name, table, key);
     switch (replica->store.values[key].state) {
@@ -332,7 +332,7 @@ static void add_held_value(struct column *column, const struct table *table,
 static bool values_fit(const struct table *table)
 {
     for (size_t r = 0; r < table->running.count; r++) {
-        struct column column = {0};
+        struct column column = {};
         for (size_t k = 0; k < table->shown_count; k++) {
             add_held_value(&column, table, table->running.items[r], table->keys[k].index);
         }
@@ -412,7 +412,7 @@ static void note_omissions(const struct table *table)
     for (size_t r = 0; r < table->running.count; r++) {
         omits_steps |= table->steps[r].omitted > 0;
     }
-    bool has_dropped_keys = table->only_key == NULL && table->values->has_dropped_news;
+    bool has_dropped_keys = table->only_key == nullptr && table->values->has_dropped_news;
     if (table->key_count > table->shown_count || has_dropped_keys) {
         print_line(table, "", _("(more keys are not shown: see the members' lines above)"));
     } else if (omits_steps) {
@@ -424,15 +424,15 @@ static void note_omissions(const struct table *table)
 static void explain_numbers(const struct table *table)
 {
     const struct numberer *numberer = &table->values->numberer;
-    const struct step *hold = NULL;
-    const char *holder = NULL;
+    const struct step *hold = nullptr;
+    const char *holder = nullptr;
     bool has_numbers = false;
 
     for (size_t r = 0; r < table->running.count; r++) {
         for (size_t i = 0; i < table->steps[r].count; i++) {
             const struct step *step = table->steps[r].items[i].step;
             has_numbers |= step->write.seq > 0;
-            if (step->delayed_seq > 0 && (hold == NULL || step->write.rank > hold->write.rank)) {
+            if (step->delayed_seq > 0 && (hold == nullptr || step->write.rank > hold->write.rank)) {
                 hold = step;
                 holder = table->running.items[r]->name;
             }
@@ -441,7 +441,7 @@ static void explain_numbers(const struct table *table)
     if (has_numbers && numberer->name[0] != '\0' && !numberer->has_rival) {
         print_line(table, "", STRING_OF(_("%s numbered the writes"), numberer->name));
     }
-    if (hold != NULL) {
+    if (hold != nullptr) {
         print_line(table, "",
                    STRING_OF(_("the simulated network delayed #%lld, so %s held #%lld back"),
                              (long long)hold->delayed_seq, holder, (long long)hold->write.seq));
@@ -450,7 +450,7 @@ static void explain_numbers(const struct table *table)
 
 static void name_guests(const struct table *table)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
     unsigned guests = 0;
     size_t count = 0;
 
@@ -496,7 +496,7 @@ static bool shows_own_write_last(const struct table *table, size_t key, size_t r
     const struct logged_write *foreign = watched_held_write(table->running.items[other], key);
     const struct shown_steps *shown = &table->steps[r];
 
-    return own != NULL && foreign != NULL && row_of_delivery(shown, own) < shown->count &&
+    return own != nullptr && foreign != nullptr && row_of_delivery(shown, own) < shown->count &&
            row_of_delivery(shown, foreign) < row_of_delivery(shown, own);
 }
 
@@ -528,7 +528,7 @@ static void name_write(struct buffer *out, const struct table *table, size_t key
     const struct writes others = writes_of_key(&table->running, key);
     bool has_earlier = false;
     bool has_later = false;
-    struct buffer plain = {0};
+    struct buffer plain = {};
 
     for (size_t i = 0; i < others.count; i++) {
         const struct logged_write *other = others.items[i];
@@ -550,8 +550,8 @@ static void print_replicas_without_write(const struct table *table, const struct
                                          const char *key_name)
 {
     bool is_late = key->verdict.state == KEY_BEHIND;
-    struct buffer names = {0};
-    struct buffer write = {0};
+    struct buffer names = {};
+    struct buffer write = {};
     size_t count = 0;
 
     for (size_t r = 0; r < table->running.count; r++) {
@@ -581,7 +581,7 @@ static void print_replicas_without_write(const struct table *table, const struct
 /* The write is no longer among the steps. But the replica that has delivered the fewest surely lacks one. */
 static void print_uneven_key(const struct table *table, size_t key, const char *key_name)
 {
-    const char *behind = NULL;
+    const char *behind = nullptr;
     size_t fewest = SIZE_MAX;
 
     for (size_t r = 0; r < table->running.count; r++) {
@@ -596,7 +596,7 @@ static void print_uneven_key(const struct table *table, size_t key, const char *
 
 static void print_verdict(const struct table *table, const struct table_key *key)
 {
-    struct buffer shortened = {0};
+    struct buffer shortened = {};
 
     add_key_name(&shortened, table, key->index);
     const char *name = buffer_string(&shortened);
@@ -630,7 +630,7 @@ static void print_verdict(const struct table *table, const struct table_key *key
 /* A key on which the replicas differ is named even without rows. */
 static void print_keys_without_rows(const struct table *table, enum key_state state)
 {
-    struct buffer names = {0};
+    struct buffer names = {};
     size_t count = 0;
 
     for (size_t k = KEYS_SHOWN; k < table->key_count; k++) {

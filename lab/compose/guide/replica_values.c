@@ -11,7 +11,7 @@
 
 bool replica_values_is_hidden(const struct replica_values *values, size_t key)
 {
-    return values->hidden_key != NULL && strcmp(values->keys[key].name, values->hidden_key) == 0 &&
+    return values->hidden_key != nullptr && strcmp(values->keys[key].name, values->hidden_key) == 0 &&
            values->keys[key].rank <= values->hidden_rank;
 }
 
@@ -117,7 +117,7 @@ static bool may_be_forgotten(const struct replica_values *values, struct text na
     const struct uuid digest = logged_write_digest(random_hash(name), 0);
 
     return recent_count(&values->forgotten_keys) == RECENT_MAX ||
-           recent_find(&values->forgotten_keys, text_of(digest.text), NULL);
+           recent_find(&values->forgotten_keys, text_of(digest.text), nullptr);
 }
 
 static void reset_value(struct store_view *store, size_t key, bool is_forgotten)
@@ -187,7 +187,7 @@ static void add_start(struct replica_values *values, struct watched_replica *rep
     replica->ordem_local = 0;
     replica->origin = ORIGIN_START;
     replica->origin_seq = 0;
-    replica->delays = (struct delays){0};
+    replica->delays = (struct delays){};
 }
 
 /* `next_seq` is the number of the delivery after the gap, or LOG_RECORD_NO_NUMBER. */
@@ -205,32 +205,33 @@ static const struct store_view *find_source(const struct replica_values *values,
                                             const struct watched_replica *replica,
                                             const struct log_record *copy)
 {
-    const struct store_view *source = text_is(copy->from, "disk") ? &replica->before_restart : NULL;
+    const struct store_view *source = text_is(copy->from, "disk") ? &replica->before_restart : nullptr;
 
     for (size_t r = 0; r < values->replica_count; r++) {
         if (text_is(copy->from, values->replicas[r].name)) {
             source = &values->replicas[r].store;
         }
     }
-    bool is_followed = source != NULL && source->seq >= copy->installed_seq && source->epoch <= copy->epoch;
-    return is_followed ? source : NULL;
+    bool is_followed =
+        source != nullptr && source->seq >= copy->installed_seq && source->epoch <= copy->epoch;
+    return is_followed ? source : nullptr;
 }
 
 /* A copy has each value of its source that no later write has changed there. */
 static void add_copy(struct replica_values *values, struct watched_replica *replica,
                      const struct log_record *line)
 {
-    const struct store_view *source = line->keys != 0 ? find_source(values, replica, line) : NULL;
+    const struct store_view *source = line->keys != 0 ? find_source(values, replica, line) : nullptr;
 
     replace_store(values, replica, line->keys != 0 ? VALUE_IN_COPY : VALUE_NOT_SET, line);
-    for (size_t key = 0; source != NULL && key < KEYS_KEPT; key++) {
+    for (size_t key = 0; source != nullptr && key < KEYS_KEPT; key++) {
         const struct held_value *value = &source->values[key];
         bool is_unchanged = value->state == VALUE_KNOWN && value->write.seq <= line->installed_seq;
         if (is_unchanged || value->state == VALUE_NOT_SET) {
             replica->store.values[key] = *value;
         }
     }
-    if (source != NULL && source->other_keys == VALUE_NOT_SET) {
+    if (source != nullptr && source->other_keys == VALUE_NOT_SET) {
         replica->store.other_keys = VALUE_NOT_SET;
     }
     replica->store.seq = replica->highest_seq = line->installed_seq;
@@ -293,7 +294,7 @@ static void apply_delivery(struct held_value *value, const struct step *delivery
         *value = (struct held_value){.shows_all = value->state == VALUE_NOT_SET};
     }
     value->write = *write;
-    value->is_stored = line->stored.bytes != NULL;
+    value->is_stored = line->stored.bytes != nullptr;
     value->state = value->is_stored || write->effect != EFFECT_UNKNOWN ? VALUE_KNOWN : VALUE_UNKNOWN;
     if (value->is_stored) {
         logged_value_copy(value->json, text_is(line->stored, "null") ? text_of("") : line->stored);
@@ -301,7 +302,7 @@ static void apply_delivery(struct held_value *value, const struct step *delivery
     } else {
         logged_value_copy(value->json, write->effect == EFFECT_SETS ? line->value : text_of(""));
         value->base_rank = write->rank;
-        value->since_base = (struct write_set){0};
+        value->since_base = (struct write_set){};
         value->has_repeat = delivery->is_repeat;
     }
     if (!delivery->is_repeat) {
@@ -368,7 +369,7 @@ void replica_values_watch(struct replica_values *values, const char *name)
     if (values->replica_count < REPLICAS_MAX) {
         struct watched_replica *replica = &values->replicas[values->replica_count++];
         replica->name = name;
-        add_gap(values, replica, LOG_RECORD_NO_NUMBER, &(struct log_record){0});
+        add_gap(values, replica, LOG_RECORD_NO_NUMBER, &(struct log_record){});
     }
 }
 
@@ -398,7 +399,7 @@ static void add_guests_delivery(struct replica_values *values, const struct log_
     size_t key = find_key(values, line->key);
 
     guests_add_delivery(&values->guests, line->node, &id);
-    if (key != NOT_KEPT && recent_find(&values->ranks, text_of(id.text), NULL)) {
+    if (key != NOT_KEPT && recent_find(&values->ranks, text_of(id.text), nullptr)) {
         mark_changed(values, key, line); /* the table on the screen does not name this guest yet */
     }
 }

@@ -27,7 +27,7 @@ struct replica_values {
 
     uint64_t step_count;
     int64_t write_count;
-    const char *hidden_key;       /* or NULL */
+    const char *hidden_key;       /* or nullptr */
     int64_t hidden_rank;          /* of the newest write when that key was hidden */
     struct recent ranks;          /* the writes, each with its rank */
     struct recent forgotten_keys; /* the digests of the keys that were not kept */

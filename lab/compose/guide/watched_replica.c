@@ -31,7 +31,7 @@ const struct logged_write *watched_held_write(const struct watched_replica *repl
 {
     const struct held_value *value = &replica->store.values[key];
 
-    return value->state == VALUE_KNOWN ? &value->write : NULL;
+    return value->state == VALUE_KNOWN ? &value->write : nullptr;
 }
 
 const char *watched_value(const struct watched_replica *replica, size_t key)
@@ -41,7 +41,7 @@ const char *watched_value(const struct watched_replica *replica, size_t key)
     if (value->state == VALUE_KNOWN) {
         return value->json;
     }
-    return value->state == VALUE_NOT_SET ? "" : NULL;
+    return value->state == VALUE_NOT_SET ? "" : nullptr;
 }
 
 static enum fate fate_of(const struct watched_replica *replica, const struct uuid *form)
@@ -113,7 +113,7 @@ bool watched_has_filled_position(const struct watched_replica *replica, const st
 {
     const struct uuid position = position_of(write->epoch, write->seq);
 
-    return recent_find(&replica->memory.positions, text_of(position.text), NULL);
+    return recent_find(&replica->memory.positions, text_of(position.text), nullptr);
 }
 
 void watched_fill_position(struct watched_replica *replica, const struct log_record *line)
@@ -166,7 +166,7 @@ static bool discards_further_copy(const struct watched_replica *replica, const s
     if (discard->is_repeat || before == FATE_REPEATED || before == FATE_SETTLED) {
         return true;
     }
-    bool is_first_step = !recent_find(&replica->memory.writes, text_of(discard->write.id.text), NULL);
+    bool is_first_step = !recent_find(&replica->memory.writes, text_of(discard->write.id.text), nullptr);
     return !is_first_step && !(discard->settles && is_compared);
 }
 

@@ -104,10 +104,10 @@ struct watched_replica {
     struct delays delays;
 };
 
-/* Returns the write that gave the key its value. NULL if there is none, or if the log does not show it. */
+/* Returns the write that gave the key its value. nullptr if there is none, or if the log does not show it. */
 const struct logged_write *watched_held_write(const struct watched_replica *replica, size_t key);
 
-/* Returns the value as JSON, "" if the key is not set, and NULL if the log does not show its value. */
+/* Returns the value as JSON, "" if the key is not set, and nullptr if the log does not show its value. */
 const char *watched_value(const struct watched_replica *replica, size_t key);
 
 /* True if the log shows that the replica has neither settled nor copied this write of that key. */

@@ -135,7 +135,7 @@ static void mark_late_interventions(struct history *history)
  * total order. */
 static bool senders_count_alone(const struct history *history)
 {
-    const struct command_record *lowest = NULL;
+    const struct command_record *lowest = nullptr;
     bool shared = false;
 
     for (size_t c = 0; c < history->command_count; c++) {
@@ -143,7 +143,7 @@ static bool senders_count_alone(const struct history *history)
         if (command->seq == LOG_RECORD_NO_NUMBER) {
             continue;
         }
-        if (lowest == NULL || command->seq < lowest->seq) {
+        if (lowest == nullptr || command->seq < lowest->seq) {
             lowest = command;
             shared = false;
         } else if (command->seq == lowest->seq) {
@@ -160,7 +160,7 @@ static bool seqs_are_positions(const struct history *history)
     bool sender_changes = false;
 
     for (size_t p = 0; p < history->process_count; p++) {
-        const struct event *last = NULL;
+        const struct event *last = nullptr;
         for (size_t i = 0; i < history->processes[p].event_count; i++) {
             uint32_t number = history->processes[p].events[i];
             const struct event *line = &history->events[number];
@@ -174,11 +174,11 @@ static bool seqs_are_positions(const struct history *history)
             if (line->kind != EVENT_DELIVER) {
                 continue;
             }
-            if (last != NULL && line->seq - 1 != last->seq) {
+            if (last != nullptr && line->seq - 1 != last->seq) {
                 return false;
             }
             sender_changes |=
-                last != NULL && !commands_share_sender(command, &history->commands[last->command]);
+                last != nullptr && !commands_share_sender(command, &history->commands[last->command]);
             last = line;
         }
     }

@@ -15,7 +15,7 @@ static bool ends_in_crash(const struct history *history, uint32_t source)
     for (uint32_t p = 0; p < history->process_count; p++) {
         if (history->processes[p].source == source) {
             const struct incarnation *last = history->processes[p].last_incarnation;
-            if (last == NULL || !last->crashed) {
+            if (last == nullptr || !last->crashed) {
                 return false;
             }
             crashed = true;
@@ -80,11 +80,11 @@ void history_find_repeats(struct history *history)
 /* ---- the clients' log ---- */
 
 /* Detects concatenated logs: returns the first client line whose time goes backwards from another client's,
- * or NULL. If the file has no nodes, only each client's first line counts, because the threads of one process
- * may log slightly out of order. */
+ * or nullptr. If the file has no nodes, only each client's first line counts, because the threads of one
+ * process may log slightly out of order. */
 static const struct event *find_merged_line(const struct history *history, uint32_t source)
 {
-    const struct event *above = NULL;
+    const struct event *above = nullptr;
     bool with_nodes = false;
 
     for (size_t p = 0; p < history->process_count; p++) {
@@ -96,13 +96,14 @@ static const struct event *find_merged_line(const struct history *history, uint3
         if (client->role != ROLE_CLIENT || (line->kind != EVENT_INVOKE && line->kind != EVENT_COMPLETE)) {
             continue;
         }
-        bool goes_back = above != NULL && above->wall_us > line->wall_us && above->process != line->process;
+        bool goes_back =
+            above != nullptr && above->wall_us > line->wall_us && above->process != line->process;
         if (goes_back && (with_nodes || client->events[0] == number)) {
             return line;
         }
         above = line;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true if the logs name one machine, and its clock was never set back. */
@@ -138,9 +139,9 @@ static void check_clients(struct history *history)
             source = process->source;
         }
     }
-    const struct event *line = history->operations_unclear ? NULL : find_merged_line(history, source);
-    history->operations_merged = line != NULL;
-    if (line != NULL && !has_one_clock(history)) {
+    const struct event *line = history->operations_unclear ? nullptr : find_merged_line(history, source);
+    history->operations_merged = line != nullptr;
+    if (line != nullptr && !has_one_clock(history)) {
         history_distrust_client(history, line,
                                 N_("is older than the one above it: logs of several clients were joined"));
     }

@@ -216,18 +216,19 @@ static bool shares_clock(const struct history *history, uint32_t event, uint32_t
 static void match_kill(struct history *history, uint32_t process, uint32_t event)
 {
     const struct process *log = &history->processes[process];
-    struct incarnation *killed = NULL;
+    struct incarnation *killed = nullptr;
 
     for (struct incarnation *incarnation = log->incarnations; incarnation <= log->last_incarnation;
          incarnation++) {
-        bool next_in_turn = killed == NULL && !incarnation->left && incarnation->kill_event == HISTORY_NONE;
+        bool next_in_turn =
+            killed == nullptr && !incarnation->left && incarnation->kill_event == HISTORY_NONE;
         bool has_started = incarnation->start_us <= history_time(history, event);
         bool matches = shares_clock(history, event, process) ? has_started : next_in_turn;
         if (matches) {
             killed = incarnation;
         }
     }
-    if (killed != NULL && !killed->left) {
+    if (killed != nullptr && !killed->left) {
         killed->crashed = true;
         killed->kill_event = event;
     }
@@ -252,9 +253,9 @@ static void match_interventions(struct history *history)
 static void declare_kill(struct history *history, const char *name)
 {
     uint32_t process = names_find(&history->process_names, text_of(name));
-    struct incarnation *last = process != NAMES_NONE ? history->processes[process].last_incarnation : NULL;
+    struct incarnation *last = process != NAMES_NONE ? history->processes[process].last_incarnation : nullptr;
 
-    if (last == NULL) {
+    if (last == nullptr) {
         history_add_problem(history, HISTORY_NONE, false,
                             "--killed %s has no effect: no process in these logs has that name", name);
     } else if (last->left) {
@@ -298,12 +299,12 @@ void history_find_incarnations(struct history *history)
     for (size_t i = 0; i < history->incarnation_count; i++) {
         struct process *process = &history->processes[history->incarnations[i].process];
         process->last_incarnation = &history->incarnations[i];
-        if (process->incarnations == NULL) {
+        if (process->incarnations == nullptr) {
             process->incarnations = process->last_incarnation;
         }
     }
     match_interventions(history);
-    for (const char *const *name = history->killed; name != NULL && *name != NULL; name++) {
+    for (const char *const *name = history->killed; name != nullptr && *name != nullptr; name++) {
         declare_kill(history, *name);
     }
     for (size_t i = 0; i < history->incarnation_count; i++) {

@@ -104,9 +104,9 @@ static int64_t worked_until(const struct event *down)
 static void follow_link(struct history *history, const struct service *service, size_t last)
 {
     const struct event *last_line = &history->events[service->incarnation->events[last]];
-    const struct event *last_down = NULL;
-    const struct event *last_loss = NULL; /* the line that ended the last period */
-    const struct event *down = NULL;      /* the line that ended the period in question */
+    const struct event *last_down = nullptr;
+    const struct event *last_loss = nullptr; /* the line that ended the last period */
+    const struct event *down = nullptr;      /* the line that ended the period in question */
 
     for (size_t i = last + 1; i > 0; i--) {
         const struct event *line = &history->events[service->incarnation->events[i - 1]];
@@ -115,18 +115,18 @@ static void follow_link(struct history *history, const struct service *service, 
         }
         if (line->link.change == LINK_DOWN) {
             down = line;
-            last_down = last_down != NULL ? last_down : line;
-        } else if (down == NULL && line->wall_us + HISTORY_TRANSIT_US < service->end_us) {
+            last_down = last_down != nullptr ? last_down : line;
+        } else if (down == nullptr && line->wall_us + HISTORY_TRANSIT_US < service->end_us) {
             return; /* it was restored in time */
-        } else if (down != NULL) {
-            last_loss = last_loss != NULL ? last_loss : down;
+        } else if (down != nullptr) {
+            last_loss = last_loss != nullptr ? last_loss : down;
             if (line->wall_us < worked_until(down)) {
                 break;
             }
         }
     }
-    if (down != NULL &&
-        (down->link.kind != LINK_PEER || was_peer_up(history, last_loss != NULL ? last_loss : down))) {
+    if (down != nullptr &&
+        (down->link.kind != LINK_PEER || was_peer_up(history, last_loss != nullptr ? last_loss : down))) {
         *memory_add(history->lost_links, history->lost_link_count, history->lost_link_capacity) =
             (struct lost_link){.process = down->process,
                                .kind = down->link.kind,
@@ -138,7 +138,7 @@ static void follow_link(struct history *history, const struct service *service, 
 static void find_lost_links_of(struct history *history, const struct incarnation *incarnation)
 {
     struct service service = find_service(history, incarnation);
-    uint32_t *followed = NULL; /* the last line about each link */
+    uint32_t *followed = nullptr; /* the last line about each link */
     size_t count = 0;
     size_t capacity = 0;
 

@@ -203,7 +203,7 @@ static size_t find_clients_run(const struct grouping *grouping, const struct eve
     if (line->kind == EVENT_START || line->kind == EVENT_READY || line->kind == EVENT_CONNECT) {
         return next_run;
     }
-    if (line->kind == EVENT_COMPLETE && request != NULL) {
+    if (line->kind == EVENT_COMPLETE && request != nullptr) {
         return find_run_at(grouping, history_time(grouping->history, request->invoke));
     }
     return find_run_at(grouping, line->wall_us);
@@ -238,7 +238,7 @@ static void divide_process(const struct grouping *grouping, uint32_t number, str
     for (size_t i = process->event_count; i-- > 0;) {
         const struct event *line = &history->events[process->events[i]];
         size_t own;
-        if (incarnation != NULL) {
+        if (incarnation != nullptr) {
             incarnation -= &process->events[i] < incarnation->events;
             own = grouping->run_of[find_root(grouping, (uint32_t)(incarnation - history->incarnations))];
         } else {
@@ -274,7 +274,7 @@ static bool is_mixed(const struct span *spans, size_t count)
 static void divide_file(struct run_lines *runs, size_t count, size_t source, const struct span *spans)
 {
     bool mixed = is_mixed(spans, count);
-    struct file_part *previous = NULL;
+    struct file_part *previous = nullptr;
 
     for (size_t run = 0; run < count; run++) {
         if (!mixed && spans[run].last == 0) {
@@ -283,7 +283,7 @@ static void divide_file(struct run_lines *runs, size_t count, size_t source, con
         struct file_part *part = &runs[run].files[source];
         *part = file_part_whole();
         part->is_mixed = mixed;
-        if (!mixed && previous != NULL) {
+        if (!mixed && previous != nullptr) {
             part->first = spans[run].first;
             previous->end = part->first.offset;
         }
@@ -367,5 +367,5 @@ void history_runs_free(struct history_runs *runs)
         free(run->processes);
     }
     free(runs->items);
-    *runs = (struct history_runs){0};
+    *runs = (struct history_runs){};
 }

@@ -33,7 +33,7 @@ struct run_lines {
     struct names process_names;
     struct process_part {
         struct line_place first, end;
-    } * processes; /* same indices as `process_names`; owned */
+    } *processes; /* same indices as `process_names`; owned */
 };
 
 /* Initialise with zeros. */

@@ -50,7 +50,7 @@ void history_find_sends(struct history *history)
     for (uint32_t c = 0; c < history->command_count; c++) {
         struct command_record *command = &history->commands[c];
         const struct operation *operation = history_operation_of(history, c);
-        if (command->send_event == HISTORY_NONE && operation != NULL &&
+        if (command->send_event == HISTORY_NONE && operation != nullptr &&
             is_in_own_name(history, operation->invoke)) {
             command->send_event = operation->invoke;
         }
@@ -65,10 +65,10 @@ void history_find_sends(struct history *history)
 /* ---- commands that were sent again after a restart ---- */
 
 /* Maps each send to its retry: the next send of the same command in a later incarnation of the sender.
- * Returns NULL if no command was sent again after a restart. The caller frees the array. */
+ * Returns nullptr if no command was sent again after a restart. The caller frees the array. */
 static uint32_t *find_retries(const struct history *history)
 {
-    uint32_t *retries = NULL;
+    uint32_t *retries = nullptr;
 
     for (uint32_t number = 0; number < history->event_count; number++) {
         const struct event *event = &history->events[number];
@@ -79,7 +79,7 @@ static uint32_t *find_retries(const struct history *history)
         if (send >= number || history->events[send].process != event->process) {
             continue;
         }
-        if (retries == NULL) {
+        if (retries == nullptr) {
             retries = names_new_none(history->event_count);
         }
         while (retries[send] != HISTORY_NONE) {
@@ -135,7 +135,7 @@ static void choose_attempts(struct history *history)
 {
     uint32_t *retries = find_retries(history);
 
-    if (retries == NULL) {
+    if (retries == nullptr) {
         return;
     }
     drop_late_retries(history, retries);

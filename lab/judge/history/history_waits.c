@@ -24,7 +24,7 @@ struct receiver {
     const bool *relays;         /* by process: it forwards or orders the commands of others */
     struct progress *by_sender; /* owned */
     struct progress overall;
-    const struct event *last_numbered; /* the last delivery with a seq in its last incarnation, or NULL */
+    const struct event *last_numbered; /* the last delivery with a seq in its last incarnation, or nullptr */
 
     /* The simulated network and the lab also keep commands waiting. */
     int64_t delay_us;   /* the longest delay */
@@ -93,7 +93,7 @@ static void read_log(struct receiver *receiver)
     for (size_t i = 0; i < log->event_count; i++) {
         const struct event *line = &history->events[log->events[i]];
         if (line->kind == EVENT_START) {
-            receiver->last_numbered = NULL;
+            receiver->last_numbered = nullptr;
         } else if (line->kind == EVENT_DELIVER) {
             add_delivery(receiver, line);
         } else if (line->kind == EVENT_FAULT) {
@@ -143,10 +143,10 @@ static bool was_skipped(const struct receiver *receiver, const struct command_re
                receiver->by_sender[command->sender_process].send_index > command->send_index;
     }
     int64_t epoch = history->events[command->seq_event].epoch;
-    if (last != NULL && history->processes[receiver->process].is_server && last->epoch != epoch) {
+    if (last != nullptr && history->processes[receiver->process].is_server && last->epoch != epoch) {
         return last->epoch > epoch;
     }
-    return last != NULL && last->seq > command->seq;
+    return last != nullptr && last->seq > command->seq;
 }
 
 /* A broker has one queue for each receiver. Returns true if the receiver delivered a command that was sent
@@ -263,7 +263,7 @@ static bool would_carry_on(const struct receiver *receiver, const struct lost_li
         }
     } else {
         bool is_ordered =
-            command->delivery != HISTORY_NONE || (operation != NULL && operation->status == OPERATION_OK);
+            command->delivery != HISTORY_NONE || (operation != nullptr && operation->status == OPERATION_OK);
         if (is_ordered || history->processes[link->process].role != ROLE_AUXILIARY) {
             return false;
         }

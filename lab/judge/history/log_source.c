@@ -160,8 +160,8 @@ static int add_folder(struct log_sources *sources, const char *folder, unsigned 
 /* If the pattern matches nothing, its brackets are taken literally, as in the folder name "Turma [A]". */
 static int add_pattern(struct log_sources *sources, const char *pattern, struct error *error)
 {
-    struct buffer escaped = {0};
-    glob_t found = {0};
+    struct buffer escaped = {};
+    glob_t found = {};
     int code = 0;
 
     for (const char *c = pattern; *c != '\0'; c++) {
@@ -170,7 +170,7 @@ static int add_pattern(struct log_sources *sources, const char *pattern, struct 
         }
         buffer_add_char(&escaped, *c);
     }
-    if (glob(pattern, 0, NULL, &found) != 0 && glob(buffer_string(&escaped), 0, NULL, &found) != 0) {
+    if (glob(pattern, 0, nullptr, &found) != 0 && glob(buffer_string(&escaped), 0, nullptr, &found) != 0) {
         code = error_set(error, ERROR_FILE, "%s: no such file", pattern);
     }
     buffer_free(&escaped);
@@ -267,5 +267,5 @@ void log_sources_free(struct log_sources *sources)
     }
     free(sources->items);
     log_patterns_free(sources->patterns);
-    *sources = (struct log_sources){0};
+    *sources = (struct log_sources){};
 }

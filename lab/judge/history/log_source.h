@@ -26,7 +26,7 @@ struct log_source {
 struct log_sources {
     struct log_source *items;
     size_t count, capacity;
-    struct log_patterns *patterns; /* for lines of other programs; NULL for none; owned */
+    struct log_patterns *patterns; /* for lines of other programs; nullptr for none; owned */
     struct log_dialect dialect;
     struct short_ids short_ids;
     const char *const *killed; /* see struct history */
@@ -42,7 +42,7 @@ int log_sources_add(struct log_sources *sources, const char *argument, struct er
  * Errors: ERROR_FILE. */
 int log_sources_read(struct log_sources *sources, struct history *history, struct error *error);
 
-/* Makes one pass, over one run, or over all lines if `run` is NULL. Errors: ERROR_FILE. */
+/* Makes one pass, over one run, or over all lines if `run` is nullptr. Errors: ERROR_FILE. */
 int log_sources_read_run(struct log_sources *sources, const struct run_lines *run, struct history *history,
                          struct error *error);
 

@@ -25,13 +25,13 @@ struct file_scan {
     struct history *history;
     struct short_ids *ids;
     struct log_source *source;
-    const struct run_lines *only; /* the run to read, if the file mixes several; else NULL */
+    const struct run_lines *only; /* the run to read, if the file mixes several; else nullptr */
     struct log_line_reader reader;
     const char *name;
     struct line_place place; /* `number` is that of the last line read, `offset` that of the next */
     uint64_t damaged;
     uint32_t first_damaged; /* line number */
-    /* Why a line is no record, for the message to the user; or NULL. It is the reason of the first damaged
+    /* Why a line is no record, for the message to the user; or nullptr. It is the reason of the first damaged
      * line, or, until one is found, of the first line of another program. */
     const char *flaw;
     uint32_t flawed_line;
@@ -58,13 +58,13 @@ static bool is_restart(const struct history *history, const struct log_record *r
     return process != NAMES_NONE && history->processes[process].starts > 0 && text_is(record->event, "start");
 }
 
-/* Notes who wrote a line, so that a process without any record can be named. `record` may be NULL. */
+/* Notes who wrote a line, so that a process without any record can be named. `record` may be nullptr. */
 static void note_author(struct file_scan *scan, struct text line, const struct log_record *record)
 {
-    bool delivers = record != NULL && text_is(record->event, "deliver");
+    bool delivers = record != nullptr && text_is(record->event, "deliver");
     struct text container = log_line_find_container(&scan->reader, line);
 
-    if (record != NULL) {
+    if (record != nullptr) {
         scan->has_deliveries |= delivers;
         if (container.length > 0) {
             struct origin *origin = history_add_origin(scan->history, container, ORIGIN_PROCESS);
@@ -85,7 +85,7 @@ static void note_author(struct file_scan *scan, struct text line, const struct l
 /* log_make_plain has converted a file that begins with the mark of UTF-16. */
 static bool is_in_utf16(struct text line)
 {
-    return memchr(line.bytes, '\0', line.length) != NULL && encoding_has_utf16(line);
+    return memchr(line.bytes, '\0', line.length) != nullptr && encoding_has_utf16(line);
 }
 
 static void add_record(struct file_scan *scan, struct log_record *record)
@@ -103,7 +103,7 @@ static void add_record(struct file_scan *scan, struct log_record *record)
         screen->near_us = record->wall_us;
         screen->needs_second_pass = true;
     }
-    if (scan->only == NULL || run_lines_include(scan->only, record->node, scan->place)) {
+    if (scan->only == nullptr || run_lines_include(scan->only, record->node, scan->place)) {
         short_ids_apply(scan->ids, record);
         history_add(scan->history, record, scan->place);
     }
@@ -124,7 +124,7 @@ static void scan_line(struct file_scan *scan, struct text line)
     scan->place.number++;
     if (kind == LOG_LINE_RECORD) {
         add_record(scan, &record);
-    } else if (scan->flaw == NULL || (scan->torn && !scan->flaw_damages)) {
+    } else if (scan->flaw == nullptr || (scan->torn && !scan->flaw_damages)) {
         scan->flaw = scan->reader.flaw;
         if (is_in_utf16(line)) {
             scan->flaw =
@@ -137,7 +137,7 @@ static void scan_line(struct file_scan *scan, struct text line)
         scan->flaw_damages = scan->torn;
     }
     if (kind != LOG_LINE_DAMAGED) {
-        note_author(scan, line, kind == LOG_LINE_RECORD ? &record : NULL);
+        note_author(scan, line, kind == LOG_LINE_RECORD ? &record : nullptr);
     }
     scan->place.offset += line.length + 1;
 }
@@ -146,7 +146,7 @@ static void scan_line(struct file_scan *scan, struct text line)
 static void scan_last_line(struct file_scan *scan, struct text line)
 {
     scan_line(scan, line);
-    if (scan->torn && scan->reader.flaw == NULL) {
+    if (scan->torn && scan->reader.flaw == nullptr) {
         scan->torn = false;
         struct history *history = scan->history;
         *memory_add(history->tears, history->tear_count, history->tear_capacity) =
@@ -164,7 +164,7 @@ static bool is_reversed(const struct file_scan *scan)
 static int scan_source(struct file_scan *scan, uint64_t end, struct error *error)
 {
     const struct log_source *source = scan->source;
-    struct buffer pending = {0};
+    struct buffer pending = {};
     uint64_t offset = scan->place.offset;
     ssize_t length = 0;
 
@@ -234,8 +234,8 @@ static void explain_foreign(const struct file_scan *scan)
 
     if (text.length == 0) {
         why = N_("it is empty; nodes log to standard error, so add 2>&1, or set LOG_FILE");
-    } else if (scan->reader.patterns != NULL) {
-        struct buffer where = {0};
+    } else if (scan->reader.patterns != nullptr) {
+        struct buffer where = {};
         log_patterns_explain(scan->reader.patterns, lines, &where);
         history_add_problem(scan->history, HISTORY_NONE, true, "%s: --lines matches nothing: %.*s",
                             scan->name, (int)where.length, where.bytes);
@@ -264,7 +264,7 @@ static void report_problems(const struct file_scan *scan, bool empty)
                                      scan->damaged),
                             scan->name, scan->damaged, scan->first_damaged);
     }
-    if (scan->flaw != NULL && (scan->damaged > 0 || (empty && scan->reader.patterns == NULL))) {
+    if (scan->flaw != nullptr && (scan->damaged > 0 || (empty && scan->reader.patterns == nullptr))) {
         history_add_problem(history, HISTORY_NONE, true, "%s: line %" PRIu32 " %s", scan->name,
                             scan->flawed_line, _(scan->flaw));
     } else if (empty && scan->damaged == 0) {
@@ -356,14 +356,14 @@ int log_sources_read_run(struct log_sources *sources, const struct run_lines *ru
     history->takes_requests = sources->dialect.has_requests;
     history->killed = sources->killed;
     for (uint32_t i = 0; code == 0 && i < sources->count; i++) {
-        struct file_part part = run != NULL ? run->files[i] : file_part_whole();
+        struct file_part part = run != nullptr ? run->files[i] : file_part_whole();
         if (file_part_is_empty(part)) {
             continue;
         }
         scan = (struct file_scan){.history = history,
                                   .ids = &sources->short_ids,
                                   .source = &sources->items[i],
-                                  .only = part.is_mixed ? run : NULL,
+                                  .only = part.is_mixed ? run : nullptr,
                                   .reader = scan.reader,
                                   .name = log_sources_name(sources, i),
                                   .place = {i, part.first.number - 1, part.first.offset}};
@@ -371,7 +371,7 @@ int log_sources_read_run(struct log_sources *sources, const struct run_lines *ru
         text_copy(scan.reader.file, sizeof scan.reader.file, text_take(&file, '.'));
         code = scan_source(&scan, part.end, error);
         if (code == 0) {
-            bool is_of_other_role = scan.flaw == NULL && history_names_other_role(text_of(scan.name));
+            bool is_of_other_role = scan.flaw == nullptr && history_names_other_role(text_of(scan.name));
             bool is_last_chance = history->lines == 0 && i + 1 == sources->count;
             bool needed = is_last_chance || !(scan.source->optional || is_of_other_role);
             report_problems(&scan, needed && !scan.has_records);
@@ -381,7 +381,7 @@ int log_sources_read_run(struct log_sources *sources, const struct run_lines *ru
         names_free(&scan.nodes);
     }
     sources->dialect = scan.reader.dialect;
-    scan.reader.dialect = (struct log_dialect){0};
+    scan.reader.dialect = (struct log_dialect){};
     learn_from_history(&sources->dialect, history, &scan.reader);
     log_line_reader_free(&scan.reader);
     history->ids_collide = short_ids_end_pass(&sources->short_ids);
@@ -451,7 +451,7 @@ int log_sources_read(struct log_sources *sources, struct history *history, struc
     order_files(sources);
     for (;;) {
         const struct log_dialect before = sources->dialect;
-        int code = log_sources_read_run(sources, NULL, history, error);
+        int code = log_sources_read_run(sources, nullptr, history, error);
         sources->dialect.has_requests |= history_needs_requests(history);
         if (code != 0 || !dialects_differ(&before, &sources->dialect)) {
             return code;

@@ -132,7 +132,7 @@ static void keep_unit(const struct log_sources *sources, size_t unit, struct fil
 {
     for (size_t i = 0; i < sources->count; i++) {
         if (unit_of(sources, i) != unit) {
-            files[i] = (struct file_part){0};
+            files[i] = (struct file_part){};
         }
     }
 }
@@ -142,7 +142,7 @@ static int add_unit(struct log_sources *sources, size_t unit, struct survey *sur
                     struct history_runs *runs, struct error *error)
 {
     struct run_lines lines = {.files = memory_new(sources->count * sizeof *lines.files)};
-    struct history history = {0};
+    struct history history = {};
     size_t first_run = runs->count;
 
     for (size_t i = 0; i < sources->count; i++) {
@@ -163,8 +163,8 @@ static int add_unit(struct log_sources *sources, size_t unit, struct survey *sur
 int log_sources_find_runs(struct log_sources *sources, const struct history *all, struct history_runs *runs,
                           struct error *error)
 {
-    struct history_runs of_units = {0};
-    struct survey survey = {0};
+    struct history_runs of_units = {};
+    struct survey survey = {};
     int code = 0;
 
     history_find_runs(all, sources->count, runs);

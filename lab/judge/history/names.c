@@ -18,12 +18,12 @@ struct name {
 
 uint32_t names_find(const struct names *names, struct text text)
 {
-    struct name *name = NULL;
+    struct name *name = nullptr;
 
-    if (text.bytes != NULL) {
+    if (text.bytes != nullptr) {
         HASH_FIND(hh, names->table, text.bytes, text.length, name);
     }
-    return name != NULL ? name->number : NAMES_NONE;
+    return name != nullptr ? name->number : NAMES_NONE;
 }
 
 static uint32_t find_or_add(struct names *names, struct text text)
@@ -48,7 +48,7 @@ static uint32_t find_or_add(struct names *names, struct text text)
  * these two numbers first avoids most of the hash table's cache misses. */
 uint32_t names_number(struct names *names, struct text text)
 {
-    if (text.bytes == NULL) {
+    if (text.bytes == nullptr) {
         return NAMES_NONE;
     }
     for (uint32_t guess = names->latest; guess <= names->latest + 1 && guess < names->count; guess++) {
@@ -84,5 +84,5 @@ void names_free(struct names *names)
         free(names->order[i]);
     }
     free(names->order);
-    *names = (struct names){0};
+    *names = (struct names){};
 }

@@ -16,7 +16,7 @@ struct names {
     uint32_t latest; /* the last result of names_number */
 };
 
-/* Returns the number of `text`, and stores a copy if it is new. NAMES_NONE for a NULL text. */
+/* Returns the number of `text`, and stores a copy if it is new. NAMES_NONE for a nullptr text. */
 uint32_t names_number(struct names *names, struct text text);
 
 /* The number of `text`, NAMES_NONE if it is not there. */

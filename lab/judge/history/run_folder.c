@@ -58,7 +58,7 @@ static const char *shorten(const char *path)
 {
     char here[PATH_MAX];
 
-    if (getcwd(here, sizeof here) == NULL) {
+    if (getcwd(here, sizeof here) == nullptr) {
         return path;
     }
     size_t length = strlen(here);

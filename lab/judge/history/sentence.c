@@ -14,7 +14,7 @@
 /* A command as a clause shows it. */
 struct mention {
     uint32_t command;
-    const struct command_record *record; /* NULL if the part of the clause is no command */
+    const struct command_record *record; /* nullptr if the part of the clause is no command */
 };
 
 static struct mention mention_in(const struct history *history, const struct sentence_part *part)
@@ -26,13 +26,13 @@ static struct mention mention_in(const struct history *history, const struct sen
         return (struct mention){history->events[part->number].command,
                                 history_command_at(history, part->number)};
     }
-    return (struct mention){0};
+    return (struct mention){};
 }
 
 /* True for two commands that a reader would take for one. A command without content is shown by its id. */
 static bool look_alike(struct mention one, struct mention other)
 {
-    if (one.record == NULL || one.command == other.command || !command_has_content(one.record)) {
+    if (one.record == nullptr || one.command == other.command || !command_has_content(one.record)) {
         return false;
     }
     return one.record->type_name == other.record->type_name && one.record->key == other.record->key &&
@@ -42,7 +42,7 @@ static bool look_alike(struct mention one, struct mention other)
 void sentence_add_parts(struct buffer *out, const struct history *history, const char *clause,
                         const struct sentence_part *parts)
 {
-    struct mention previous = {0};
+    struct mention previous = {};
 
     for (const char *c = clause; *c != '\0'; c++) {
         if (*c != '{') {
@@ -50,13 +50,13 @@ void sentence_add_parts(struct buffer *out, const struct history *history, const
             continue;
         }
         const struct sentence_part *part = &parts[c[1] - '1']; /* "{1}" to "{9}" */
-        if (part->describe != NULL) {
+        if (part->describe != nullptr) {
             part->describe(out, history, part->number);
         } else {
             buffer_add_text(out, part->text);
         }
         struct mention mention = mention_in(history, part);
-        if (mention.record != NULL) {
+        if (mention.record != nullptr) {
             buffer_add_string(out, look_alike(previous, mention) ? _(" (their ids differ)") : "");
             previous = mention;
         }
@@ -64,9 +64,8 @@ void sentence_add_parts(struct buffer *out, const struct history *history, const
     }
 }
 
-void describe_count(struct buffer *out, const struct history *history, int64_t count)
+void describe_count(struct buffer *out, const struct history *, int64_t count)
 {
-    (void)history;
     buffer_add_int(out, count);
 }
 

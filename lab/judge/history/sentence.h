@@ -4,7 +4,7 @@
 
 #include "lab/judge/history/history.h"
 
-/* An argument of a sentence. `describe` writes it from `number`; if `describe` is NULL, the argument is
+/* An argument of a sentence. `describe` writes it from `number`; if `describe` is nullptr, the argument is
  * `text`. */
 struct sentence_part {
     void (*describe)(struct buffer *out, const struct history *history, int64_t number);

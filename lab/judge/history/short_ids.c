@@ -18,8 +18,8 @@ static uint32_t find_shown(const struct short_ids *ids, struct text uuid)
 
 void short_ids_apply(struct short_ids *ids, struct log_record *record)
 {
-    uint32_t id = record->short_id.bytes != NULL ? names_number(&ids->shown, record->short_id)
-                                                 : find_shown(ids, record->message_uuid);
+    uint32_t id = record->short_id.bytes != nullptr ? names_number(&ids->shown, record->short_id)
+                                                    : find_shown(ids, record->message_uuid);
 
     if (id != NAMES_NONE && record->message_uuid.length > LOG_SHORT_ID_LENGTH) {
         names_number(&ids->uuids, record->message_uuid);

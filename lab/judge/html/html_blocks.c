@@ -132,7 +132,7 @@ static void add_uuid(struct block *block, struct text text)
 {
     uint8_t bytes[16];
 
-    if (uuid_is_valid(text) && strpbrk(text.bytes, "ABCDEF") == NULL) {
+    if (uuid_is_valid(text) && strpbrk(text.bytes, "ABCDEF") == nullptr) {
         uuid_to_bytes(text, bytes);
         buffer_add_char(&block->columns[COLUMN_UUIDS], 1);
         buffer_add(&block->columns[COLUMN_UUIDS], (const char *)bytes, sizeof bytes);
@@ -179,7 +179,7 @@ static void add_details(struct block *block, uint32_t number)
     if (event->kind == EVENT_FAULT) {
         a = text_number(block, event->fault.name);
         b = optional(event->fault.delay_ms);
-    } else if (event->kind == EVENT_COMPLETE && operation != NULL) {
+    } else if (event->kind == EVENT_COMPLETE && operation != nullptr) {
         a = (uint64_t)operation->status + 1;
         b = optional(operation->latency_us);
         c = text_number(block, operation->value);
@@ -195,7 +195,7 @@ static void add_details(struct block *block, uint32_t number)
     } else if (event->kind != EVENT_COMPLETE && event->command == HISTORY_NONE) {
         if (event_is_intervention(event)) {
             a = text_number(block, event->target);
-        } else if (drawn->step != NULL) {
+        } else if (drawn->step != nullptr) {
             a = add_text(block, text_of(_(drawn->step))) + 1;
         }
         b = optional(drawn->counter);

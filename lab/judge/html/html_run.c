@@ -28,7 +28,7 @@ static void put_data(FILE *out, const char *id, struct buffer *data)
 
 void html_put_document(FILE *out, const char *id, cJSON *document)
 {
-    struct buffer json = {0};
+    struct buffer json = {};
 
     document_write(&json, document);
     put_data(out, id, &json);
@@ -43,7 +43,7 @@ void html_put_run(FILE *out, size_t number, const char *name, const struct repor
     snprintf(id, sizeof id, "run%zu", number);
     html_put_document(out, id, html_summarize(&run, name));
     for (size_t block = 0; block * BLOCK_EVENTS < run.history->event_count; block++) {
-        struct buffer data = {0};
+        struct buffer data = {};
         html_write_block(&run, block, &data);
         snprintf(id, sizeof id, "run%zu-%zu", number, block);
         put_data(out, id, &data);

@@ -39,7 +39,7 @@ static bool read_logs(const struct log_sources *sources, struct buffer *out)
 
 static bool contains(struct text text, const char *string)
 {
-    return text.length > 0 && memmem(text.bytes, text.length, string, strlen(string)) != NULL;
+    return text.length > 0 && memmem(text.bytes, text.length, string, strlen(string)) != nullptr;
 }
 
 static void add_lines(struct traffic *traffic, struct text logs)
@@ -47,7 +47,7 @@ static void add_lines(struct traffic *traffic, struct text logs)
     while (logs.length > 0) {
         struct text line = text_take(&logs, '\n');
         const char *object = memchr(line.bytes, '{', line.length); /* Docker puts a prefix before it */
-        if (object != NULL) {
+        if (object != nullptr) {
             traffic_add_line(traffic, (struct text){object, line.length - (size_t)(object - line.bytes)});
         }
     }
@@ -85,7 +85,7 @@ void html_add_sequence(const struct drawn_run *run, cJSON *summary)
 {
     const struct report *report = run->report;
     bool is_short = run->history->event_count <= SHORT_RUN_EVENTS;
-    struct buffer logs = {0};
+    struct buffer logs = {};
     struct traffic traffic = {.until_us = is_short ? 0 : find_end_of_race(run)};
 
     if (read_logs(&report->sources, &logs)) {
@@ -97,7 +97,7 @@ void html_add_sequence(const struct drawn_run *run, cJSON *summary)
     }
     if (traffic.has_messages) {
         struct diagram diagram = {.events_max = EVENTS_MAX};
-        struct buffer html = {0};
+        struct buffer html = {};
         traffic_draw(&traffic, &diagram);
         diagram_write_html(&diagram, _("Sequence diagram"), &html);
         document_add_text(summary, "sequence", buffer_text(&html));

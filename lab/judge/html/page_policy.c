@@ -9,7 +9,7 @@
 
 static void add_hash(struct buffer *out, const char *text)
 {
-    unsigned char hash[SHA256_DIGEST_LENGTH] = {0};
+    unsigned char hash[SHA256_DIGEST_LENGTH] = {};
     unsigned char base64[BASE64_LENGTH + 1];
 
     SHA256((const unsigned char *)text, strlen(text), hash);

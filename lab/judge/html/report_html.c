@@ -24,12 +24,13 @@ struct report_html {
 /* Writes the head of the page. Its translated texts are HTML, so they must not contain "<" or "&". */
 static int open_file(struct report_html *html, const char *path, struct error *error)
 {
-    bool is_portuguese = strstr(gettext(""), "Language: pt_BR") != NULL; /* the head of gettext's catalogue */
-    struct buffer style = {0};
-    struct buffer policy = {0};
+    bool is_portuguese =
+        strstr(gettext(""), "Language: pt_BR") != nullptr; /* the head of gettext's catalogue */
+    struct buffer style = {};
+    struct buffer policy = {};
 
     *html = (struct report_html){.out = fopen(path, "we"), .path = path};
-    if (html->out == NULL) {
+    if (html->out == nullptr) {
         error_set_errno(error, ERROR_FILE, errno, "%s", path);
         return ERROR_FILE;
     }
@@ -74,7 +75,7 @@ static int close_file(struct report_html *html, int code, struct error *error)
 static int add_logs(struct report_html *html, const char *argument, struct report_kills *kills,
                     struct error *error)
 {
-    struct report report = {.sources.killed = kills != NULL ? kills->declared : NULL};
+    struct report report = {.sources.killed = kills != nullptr ? kills->declared : nullptr};
     int code = log_sources_add(&report.sources, argument, error);
 
     if (code == 0) {
@@ -86,7 +87,7 @@ static int add_logs(struct report_html *html, const char *argument, struct repor
     if (code == 0) {
         html_put_run(html->out, html->runs++, report_html_name(argument), &report);
     }
-    if (code == 0 && kills != NULL) {
+    if (code == 0 && kills != nullptr) {
         history_suggest_kills(&report.history, &kills->suggested);
     }
     report_free(&report);
@@ -151,10 +152,11 @@ static cJSON *describe_matrix(const struct matrix *matrix)
         struct matrix_row *row = &shown.rows[r];
         cJSON_AddStringToObject(titles, row->name, _(row->title));
         row->runs = 0;
-        row->file = NULL;
+        row->file = nullptr;
         for (enum promise c = 0; c < PROMISE_COUNT; c++) {
             const char *directory = row->cells[c].proof.directory;
-            row->cells[c].proof.directory = directory != NULL ? (char *)report_html_name(directory) : NULL;
+            row->cells[c].proof.directory =
+                directory != nullptr ? (char *)report_html_name(directory) : nullptr;
         }
     }
     document_add(object, "priceTitles", cJSON_CreateStringArray(costs, COUNT_OF(costs)));
@@ -171,19 +173,19 @@ static cJSON *describe_matrix(const struct matrix *matrix)
 static int add_runs(struct report_html *html, const struct matrix *matrix, const char *const *directories,
                     size_t count, struct error *error)
 {
-    struct names added = {0};
+    struct names added = {};
     int code = 0;
 
     for (size_t i = 0; i < count; i++) {
         names_number(&added, text_of(directories[i]));
-        add_logs(html, directories[i], NULL, NULL);
+        add_logs(html, directories[i], nullptr, nullptr);
     }
     for (size_t r = 0; r < matrix->row_count; r++) {
         for (size_t c = 0; code == 0 && c < PROMISE_COUNT; c++) {
             const char *proof = matrix->rows[r].cells[c].proof.directory;
-            if (proof != NULL && names_find(&added, text_of(proof)) == NAMES_NONE) {
+            if (proof != nullptr && names_find(&added, text_of(proof)) == NAMES_NONE) {
                 names_number(&added, text_of(proof));
-                code = add_logs(html, proof, NULL, error);
+                code = add_logs(html, proof, nullptr, error);
             }
         }
     }

@@ -11,11 +11,11 @@
 
 /* The processes whose logs have no stop event. */
 struct report_kills {
-    const char *const *declared; /* by --killed; ends with NULL */
+    const char *const *declared; /* by --killed; ends with nullptr */
     struct buffer suggested;     /* the others, from history_suggest_kills; the caller frees it */
 };
 
-/* Judges the logs in each folder or file, and writes a report of these runs. `kills` may be NULL. */
+/* Judges the logs in each folder or file, and writes a report of these runs. `kills` may be nullptr. */
 int report_html_write_logs(const char *path, char *const *logs, int count, struct report_kills *kills,
                            struct error *error);
 

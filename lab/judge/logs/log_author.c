@@ -69,22 +69,22 @@ struct name_place name_place_of(struct text line, struct text node)
 struct text name_place_read(const struct name_place *place, struct text line)
 {
     struct text rest = line;
-    struct text word = {0};
+    struct text word = {};
 
     for (unsigned number = 1; line.length > 0 && number <= place->word; number++) {
         word = take_word(&rest);
     }
     if (word.length <= place->offset) {
-        return (struct text){0};
+        return (struct text){};
     }
     struct text name = {word.bytes + place->offset, word.length - place->offset};
     bool has_context = text_is(text_before(line, name, context_length(place)), place->before);
-    return has_context && is_number(name) == place->is_number ? name : (struct text){0};
+    return has_context && is_number(name) == place->is_number ? name : (struct text){};
 }
 
 bool name_place_is_marked(const struct name_place *place)
 {
-    return place->is_number || strpbrk(place->before, "[(<=") != NULL;
+    return place->is_number || strpbrk(place->before, "[(<=") != nullptr;
 }
 
 /* ---- Compose's prefix ---- */
@@ -93,10 +93,10 @@ struct text log_find_container(struct text line)
 {
     /* Some loggers put the time or the level in front of a bar. Compose's names are in lower case. */
     if (line.length == 0 || !islower((unsigned char)line.bytes[0])) {
-        return (struct text){0};
+        return (struct text){};
     }
     struct text name = take_word(&line);
     bool is_padded = text_skip(&line, " ");
     line = text_trim(line);
-    return is_padded && text_skip(&line, "|") ? name : (struct text){0};
+    return is_padded && text_skip(&line, "|") ? name : (struct text){};
 }

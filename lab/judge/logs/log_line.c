@@ -19,7 +19,7 @@
 
 static const char *find(struct text text, const char *needle)
 {
-    return text.length == 0 ? NULL : memmem(text.bytes, text.length, needle, strlen(needle));
+    return text.length == 0 ? nullptr : memmem(text.bytes, text.length, needle, strlen(needle));
 }
 
 /* ---- prefixes, colours and quoting ---- */
@@ -60,7 +60,8 @@ static struct text join_pieces(struct buffer *out, struct text line)
 /* The line without terminal escape sequences (ESC [ … letter) and carriage returns. */
 static struct text clean(struct buffer *out, struct text line)
 {
-    if (memchr(line.bytes, '\x1b', line.length) == NULL && memchr(line.bytes, '\r', line.length) == NULL) {
+    if (memchr(line.bytes, '\x1b', line.length) == nullptr &&
+        memchr(line.bytes, '\r', line.length) == nullptr) {
         return line;
     }
     buffer_clear(out);
@@ -85,7 +86,7 @@ static struct text after_erasing(struct text line)
     static const char *const erasers[] = {"\x1b[J", "  \r"};
 
     for (size_t i = 0; i < COUNT_OF(erasers); i++) {
-        for (const char *at; (at = find(line, erasers[i])) != NULL;) {
+        for (const char *at; (at = find(line, erasers[i])) != nullptr;) {
             at += strlen(erasers[i]);
             line = (struct text){at, line.length - (size_t)(at - line.bytes)};
         }
@@ -104,7 +105,7 @@ static bool begins_field(struct text line, const char *start)
 {
     size_t at = (size_t)(start - line.bytes);
 
-    return at > 0 && start[-1] == '"' && (at == 1 || strchr(",;\t", start[-2]) != NULL);
+    return at > 0 && start[-1] == '"' && (at == 1 || strchr(",;\t", start[-2]) != nullptr);
 }
 
 /* Returns the line from `start` on. In a quoted CSV field, returns only that field, with each "" as one
@@ -158,7 +159,7 @@ struct text log_line_without_padding(struct text line)
 static struct text with_plain_spaces(struct buffer *out, struct text line)
 {
     buffer_clear(out);
-    for (const char *at; (at = find(line, NO_BREAK_SPACE)) != NULL;) {
+    for (const char *at; (at = find(line, NO_BREAK_SPACE)) != nullptr;) {
         buffer_add(out, line.bytes, (size_t)(at - line.bytes));
         buffer_add_char(out, ' ');
         at += strlen(NO_BREAK_SPACE);
@@ -174,12 +175,12 @@ static struct text restore_spaces(struct log_line_reader *reader, struct text li
 {
     struct screen_lines *screen = &reader->dialect.screen;
 
-    if (memchr(line.bytes, NO_BREAK_SPACE[0], line.length) == NULL) {
+    if (memchr(line.bytes, NO_BREAK_SPACE[0], line.length) == nullptr) {
         return line;
     }
     struct text plain = with_plain_spaces(&reader->spaced, line);
     struct text quoted = line;
-    if (find(text_take(&quoted, '"'), NO_BREAK_SPACE) != NULL && screen_line_find(plain).length > 0) {
+    if (find(text_take(&quoted, '"'), NO_BREAK_SPACE) != nullptr && screen_line_find(plain).length > 0) {
         screen->has_no_break_spaces = screen->needs_second_pass = true;
     }
     return screen->has_no_break_spaces ? plain : line;
@@ -194,7 +195,7 @@ static bool convert_text_form(struct buffer *json, struct text line)
 {
     const char *node = find(line, NODE_START);
 
-    if (node == NULL) {
+    if (node == nullptr) {
         return false;
     }
     struct text rest = rest_from(line, node + strlen(NODE_START));
@@ -212,18 +213,18 @@ static bool convert_text_form(struct buffer *json, struct text line)
     return complete;
 }
 
-/* Returns the position of a time that "[LEVEL] [node=" follows, or NULL. */
+/* Returns the position of a time that "[LEVEL] [node=" follows, or nullptr. */
 static const char *find_text_form(struct text line)
 {
     const char *node = find(line, NODE_START);
-    const char *level = node != NULL ? memrchr(line.bytes, '[', (size_t)(node - line.bytes)) : NULL;
+    const char *level = node != nullptr ? memrchr(line.bytes, '[', (size_t)(node - line.bytes)) : nullptr;
     int64_t ignored;
 
-    if (level == NULL || level - line.bytes <= CLOCK_TEXT_LENGTH) {
-        return NULL;
+    if (level == nullptr || level - line.bytes <= CLOCK_TEXT_LENGTH) {
+        return nullptr;
     }
     const char *start = level - CLOCK_TEXT_LENGTH - 1;
-    return clock_parse((struct text){start, CLOCK_TEXT_LENGTH}, &ignored) ? start : NULL;
+    return clock_parse((struct text){start, CLOCK_TEXT_LENGTH}, &ignored) ? start : nullptr;
 }
 
 /* ---- lines that were cut at the edge of a screen ---- */
@@ -269,7 +270,7 @@ static bool is_cut_in_id(struct text line, const struct log_record *record)
 static enum log_line_kind read_object(struct log_line_reader *reader, struct text prefix, struct text json,
                                       struct log_record *record)
 {
-    if (json_object_read(&reader->object, json, NULL) == 0) {
+    if (json_object_read(&reader->object, json, nullptr) == 0) {
         return log_record_fill(reader, prefix, record);
     }
     return LOG_LINE_DAMAGED;
@@ -279,7 +280,7 @@ static enum log_line_kind read_object(struct log_line_reader *reader, struct tex
 static const char *word_before(struct text line, const char *end)
 {
     const char *space = memrchr(line.bytes, ' ', (size_t)(end - line.bytes));
-    return space != NULL ? space + 1 : line.bytes;
+    return space != nullptr ? space + 1 : line.bytes;
 }
 
 /* Reads the text of Go's slog: `time=… msg=deliver node=…`, or `TIME INFO deliver node=…`.
@@ -288,14 +289,14 @@ static enum log_line_kind read_pairs(struct log_line_reader *reader, struct text
                                      struct log_record *record)
 {
     const char *time = find(line, ":time="); /* grep puts "FILE:" in front */
-    const char *pairs = time != NULL && time < equals ? time + 1 : word_before(line, equals);
+    const char *pairs = time != nullptr && time < equals ? time + 1 : word_before(line, equals);
     struct text prefix = text_trim((struct text){line.bytes, (size_t)(pairs - line.bytes)});
 
     buffer_clear(&reader->json);
     if (!log_pairs_convert(&reader->json, rest_from(line, pairs), true)) {
-        return find(line, "message_uuid=") != NULL ? LOG_LINE_DAMAGED : LOG_LINE_FOREIGN;
+        return find(line, "message_uuid=") != nullptr ? LOG_LINE_DAMAGED : LOG_LINE_FOREIGN;
     }
-    if (prefix.length > 0 && find(line, " msg=") == NULL) {
+    if (prefix.length > 0 && find(line, " msg=") == nullptr) {
         log_pairs_add_member(&reader->json, text_of("msg"),
                              rest_from(prefix, word_before(prefix, prefix.bytes + prefix.length)), false);
     }
@@ -315,7 +316,7 @@ static enum log_line_kind read_original(struct log_line_reader *reader, struct t
     enum log_line_kind kind = log_patterns_match(log_patterns_known(), reader, line, record);
 
     record->format = RECORD_ORIGINAL;
-    if (reader->patterns != NULL && text_is(record->event, "start")) {
+    if (reader->patterns != nullptr && text_is(record->event, "start")) {
         reader->dialect.node_place = place;
         return LOG_LINE_FOREIGN;
     }
@@ -329,24 +330,24 @@ static enum log_line_kind read_foreign(struct log_line_reader *reader, struct te
 {
     const char *start = find(line, "{");
     const char *equals = find(line, "=");
-    bool has_event = find(line, "\"event\"") != NULL || find(line, "'event'") != NULL;
+    bool has_event = find(line, "\"event\"") != nullptr || find(line, "'event'") != nullptr;
 
-    if (find(line, NODE_START) != NULL && (start == NULL || !has_event)) {
+    if (find(line, NODE_START) != nullptr && (start == nullptr || !has_event)) {
         return read_original(reader, line, record);
     }
-    if (equals != NULL && (start == NULL || equals < start) && find(line, " node=") != NULL) {
+    if (equals != nullptr && (start == nullptr || equals < start) && find(line, " node=") != nullptr) {
         return read_pairs(reader, line, equals, record);
     }
-    if (start == NULL) {
+    if (start == nullptr) {
         return LOG_LINE_FOREIGN;
     }
     struct text object = open_field(&reader->value, line, start);
-    int code = json_object_read(&reader->object, object, NULL);
+    int code = json_object_read(&reader->object, object, nullptr);
     if (code != 0) {
-        code = json_object_read(&reader->object, log_literal_to_json(&reader->json, object), NULL);
+        code = json_object_read(&reader->object, log_literal_to_json(&reader->json, object), nullptr);
     }
     if (code != 0) {
-        bool has_bare_event = find(line, "message_uuid") != NULL && find(line, "event:") != NULL;
+        bool has_bare_event = find(line, "message_uuid") != nullptr && find(line, "event:") != nullptr;
         return has_event || has_bare_event ? LOG_LINE_DAMAGED : LOG_LINE_FOREIGN;
     }
     return log_record_fill(reader, (struct text){line.bytes, (size_t)(start - line.bytes)}, record);
@@ -360,13 +361,13 @@ static enum log_line_kind read_text_form(struct log_line_reader *reader, struct 
     size_t *cut_width = &reader->dialect.cut_width;
 
     if (!convert_text_form(&reader->json, open_field(&reader->value, line, start)) ||
-        read_object(reader, (struct text){0}, buffer_text(&reader->json), record) != LOG_LINE_RECORD ||
+        read_object(reader, (struct text){}, buffer_text(&reader->json), record) != LOG_LINE_RECORD ||
         is_cut_in_id(line, record)) {
         *cut_width = MAX(*cut_width, text_width(line));
         return LOG_LINE_DAMAGED;
     }
     struct text id = record->message_uuid;
-    if (id.bytes == NULL && record->key.bytes != NULL && text_is(record->event, "deliver")) {
+    if (id.bytes == nullptr && record->key.bytes != nullptr && text_is(record->event, "deliver")) {
         *cut_width = MAX(*cut_width, text_width(line)); /* the history reports the missing id */
     }
     bool ends_in_short_id = id.length > 0 && id.length < UUID_LENGTH && ends_with(line, id);
@@ -387,8 +388,8 @@ static enum log_line_kind read_screen_line(struct log_line_reader *reader, struc
     }
     enum log_line_kind kind = screen_line_read(reader, shown, own, record);
     if (kind == LOG_LINE_FOREIGN) {
-        *record = (struct log_record){0};
-        reader->flaw = NULL;
+        *record = (struct log_record){};
+        reader->flaw = nullptr;
     }
     return kind;
 }
@@ -410,14 +411,14 @@ static enum log_line_kind read_by_pattern(struct log_line_reader *reader, struct
 static enum log_line_kind read_any_form(struct log_line_reader *reader, struct text line,
                                         struct log_record *record)
 {
-    *record = (struct log_record){0};
-    reader->flaw = NULL;
+    *record = (struct log_record){};
+    reader->flaw = nullptr;
     reader->pattern_error = 0;
     line = typed_without_mark(line);
     if (line.length == 0) {
         return LOG_LINE_FOREIGN;
     }
-    if (reader->patterns != NULL) {
+    if (reader->patterns != nullptr) {
         enum log_line_kind kind = read_by_pattern(reader, line, record);
         if (kind != LOG_LINE_FOREIGN) {
             return kind;
@@ -435,14 +436,14 @@ static enum log_line_kind read_any_form(struct log_line_reader *reader, struct t
         }
     }
     const char *start = find(line, JSON_START);
-    if (start != NULL) {
-        enum log_line_kind kind = read_object(reader, (struct text){0}, rest_from(line, start), record);
-        bool lacks_fields = kind == LOG_LINE_FOREIGN && json_object_get(&reader->object, "msg") == NULL;
+    if (start != nullptr) {
+        enum log_line_kind kind = read_object(reader, (struct text){}, rest_from(line, start), record);
+        bool lacks_fields = kind == LOG_LINE_FOREIGN && json_object_get(&reader->object, "msg") == nullptr;
         return lacks_fields ? LOG_LINE_DAMAGED : kind;
     }
     line = clean(&reader->cleaned, line);
     start = find_text_form(line);
-    if (start == NULL) {
+    if (start == nullptr) {
         enum log_line_kind kind = read_foreign(reader, line, record);
         if (record->format != RECORD_ORIGINAL) {
             record->format = RECORD_FOREIGN;
@@ -487,9 +488,9 @@ struct text log_line_find_container(struct log_line_reader *reader, struct text 
 
 bool log_take_line(struct text *rest, struct text *line)
 {
-    const char *end = rest->length > 0 ? memchr(rest->bytes, '\n', rest->length) : NULL;
+    const char *end = rest->length > 0 ? memchr(rest->bytes, '\n', rest->length) : nullptr;
 
-    if (end == NULL) {
+    if (end == nullptr) {
         return false;
     }
     *line = (struct text){rest->bytes, (size_t)(end - rest->bytes)};
@@ -502,6 +503,6 @@ bool log_line_begins(struct text line)
     struct text trimmed = text_trim(line);
 
     return (trimmed.length > 1 && trimmed.bytes[0] == '{' && trimmed.bytes[1] == '"') ||
-           find(line, JSON_START) != NULL || find_text_form(line) != NULL ||
+           find(line, JSON_START) != nullptr || find_text_form(line) != nullptr ||
            screen_line_find(line).length > 0;
 }

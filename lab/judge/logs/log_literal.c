@@ -45,7 +45,7 @@ static const char *convert_string(struct buffer *json, const char *c, const char
  * punctuation. */
 static bool continues_word(char c, bool numeric)
 {
-    bool is_of_number = c != '\0' && strchr(".:+-", c) != NULL;
+    bool is_of_number = c != '\0' && strchr(".:+-", c) != nullptr;
 
     return isalnum((unsigned char)c) || c == '_' || (numeric && is_of_number);
 }
@@ -64,7 +64,7 @@ static const char *convert_word(struct buffer *json, const char *c, const char *
         c = convert_string(json, c + 1, end);
         return c < end ? c + 1 : end;
     }
-    if ((c < end && *c == ':') || memchr(word.bytes, ':', word.length) != NULL) {
+    if ((c < end && *c == ':') || memchr(word.bytes, ':', word.length) != nullptr) {
         json_write_string(json, word);
     } else if (text_is_one_of(word, "None undefined")) {
         buffer_add_string(json, "null");

@@ -12,13 +12,13 @@ const cJSON *logged_member(const cJSON *object, const char *name)
 const char *logged_string(const cJSON *object, const char *name)
 {
     const char *string = cJSON_GetStringValue(logged_member(object, name));
-    return string != NULL ? string : "";
+    return string != nullptr ? string : "";
 }
 
 int logged_number(const cJSON *object, const char *name)
 {
     const cJSON *number = logged_member(object, name);
-    return number != NULL ? number->valueint : 0;
+    return number != nullptr ? number->valueint : 0;
 }
 
 bool logged_is(const cJSON *object, const char *name, const char *words)
@@ -47,7 +47,7 @@ void log_message_add_assignment(struct log_message *message, const char *key, co
     APPEND(message->text, " = ");
     if (cJSON_IsString(value)) {
         APPEND(message->text, cJSON_GetStringValue(value));
-    } else if (value != NULL) {
+    } else if (value != nullptr) {
         char *json = cJSON_PrintUnformatted(value);
         APPEND(message->text, json);
         cJSON_free(json);
@@ -65,7 +65,7 @@ static void add_command(struct log_message *message, const cJSON *command)
         APPEND(message->text, logged_string(command, "value"));
     } else {
         APPEND(message->text, logged_string(command, "command_type"));
-        APPEND(message->text, logged_member(command, "key") != NULL ? " " : "");
+        APPEND(message->text, logged_member(command, "key") != nullptr ? " " : "");
         APPEND(message->text, logged_string(command, "key"));
     }
 }
@@ -112,7 +112,7 @@ static void add_proposal(struct log_message *message, const cJSON *object)
 static void read_paxos_body(struct log_message *message, const cJSON *body)
 {
     const cJSON *proposals =
-        logged_member(body, logged_member(body, "proposals") != NULL ? "proposals" : "accepted");
+        logged_member(body, logged_member(body, "proposals") != nullptr ? "proposals" : "accepted");
     const cJSON *instances = logged_member(body, "instances");
 
     for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
@@ -144,16 +144,16 @@ const char *log_message_chat_step(struct text service, bool is_to_server)
     }
     bool is_copy =
         text_skip(&service, "replicate_") && text_is_one_of(service, "login channel publish message changes");
-    return is_copy ? N_("copy") : NULL;
+    return is_copy ? N_("copy") : nullptr;
 }
 
 /* ---- a line ---- */
 
 struct log_message log_message_of_line(const cJSON *line)
 {
-    struct log_message message = {0};
+    struct log_message message = {};
 
-    message.number = logged_number(line, logged_member(line, "up_to") != NULL ? "up_to" : "seq");
+    message.number = logged_number(line, logged_member(line, "up_to") != nullptr ? "up_to" : "seq");
     if (message.number > 0) {
         snprintf(message.label, sizeof message.label, "%d", (int)message.number);
     }
@@ -161,7 +161,7 @@ struct log_message log_message_of_line(const cJSON *line)
     APPEND(message.uuid, logged_string(line, "message_uuid"));
     APPEND(message.from, logged_string(line, "sender_id"));
     add_command(&message, line);
-    if (logged_member(line, "body") != NULL) {
+    if (logged_member(line, "body") != nullptr) {
         cJSON *body = cJSON_Parse(logged_string(line, "body"));
         read_paxos_body(&message, body);
         cJSON_Delete(body);

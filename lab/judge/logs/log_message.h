@@ -25,13 +25,13 @@ struct log_message log_message_of_line(const cJSON *line);
 struct log_message log_message_of_proposal(const cJSON *proposal);
 
 /* Names a message of the chat by its job in a write: "request", "copy", "ack", "answer" or "publication". The
- * result is not translated yet. It is NULL for other messages, such as those of an election. */
+ * result is not translated yet. It is nullptr for other messages, such as those of an election. */
 const char *log_message_chat_step(struct text service, bool is_to_server);
 
 /* Appends "KEY = VALUE" to the message's text. */
 void log_message_add_assignment(struct log_message *message, const char *key, const cJSON *value);
 
-/* The members of an object, which may be NULL. A missing member is NULL, "" or 0. */
+/* The members of an object, which may be nullptr. A missing member is nullptr, "" or 0. */
 const cJSON *logged_member(const cJSON *object, const char *name);
 const char *logged_string(const cJSON *object, const char *name);
 int logged_number(const cJSON *object, const char *name);

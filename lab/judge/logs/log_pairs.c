@@ -21,12 +21,12 @@ bool log_pairs_convert(struct buffer *json, struct text rest, bool foreign)
 
     for (rest = text_trim(rest); rest.length > 0; rest = text_trim(rest)) {
         struct text name = text_take(&rest, '=');
-        if (rest.length == 0 || memchr(name.bytes, ' ', name.length) != NULL) {
+        if (rest.length == 0 || memchr(name.bytes, ' ', name.length) != nullptr) {
             return false;
         }
         struct json_scan scan = json_scan_of(rest);
-        struct text value = {0};
-        bool is_json = strchr("\"{[", rest.bytes[0]) != NULL;
+        struct text value = {};
+        bool is_json = strchr("\"{[", rest.bytes[0]) != nullptr;
         if (!is_json) {
             value = text_take(&rest, ' ');
         } else if (json_scan_skip(&scan, &value)) {

@@ -116,8 +116,8 @@ static int add_pattern(struct log_patterns *patterns, const char *text, size_t l
     if (patterns->count == PATTERNS_MAX) {
         return error_set(error, ERROR_CONFIG, "--lines: more than %d patterns", PATTERNS_MAX);
     }
-    pcre2_code *compiled = pcre2_compile((PCRE2_SPTR)text, length, OPTIONS, &code, &at, NULL);
-    if (compiled == NULL) {
+    pcre2_code *compiled = pcre2_compile((PCRE2_SPTR)text, length, OPTIONS, &code, &at, nullptr);
+    if (compiled == nullptr) {
         char why[120];
         pcre2_get_error_message(code, (PCRE2_UCHAR *)why, sizeof why);
         return error_set(error, ERROR_CONFIG, "--lines: the pattern is invalid at character %zu: %s", at + 1,
@@ -133,12 +133,12 @@ static int add_pattern(struct log_patterns *patterns, const char *text, size_t l
 static int read_patterns(struct log_patterns *patterns, const char *path, struct error *error)
 {
     FILE *file = fopen(path, "re");
-    char *line = NULL;
+    char *line = nullptr;
     size_t capacity = 0;
     ssize_t length;
     int code = 0;
 
-    if (file == NULL) {
+    if (file == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "--lines: %s", path);
     }
     while (code == 0 && (length = getline(&line, &capacity, file)) > 0) {
@@ -160,8 +160,8 @@ static struct log_patterns *new_patterns(void)
     struct log_patterns *patterns = memory_new_zeroed(1, sizeof *patterns);
 
     patterns->unused = memory_new_zeroed(1, sizeof *patterns->unused);
-    patterns->match = pcre2_match_data_create(64, NULL);
-    patterns->limits = pcre2_match_context_create(NULL);
+    patterns->match = pcre2_match_data_create(64, nullptr);
+    patterns->limits = pcre2_match_context_create(nullptr);
     pcre2_set_match_limit(patterns->limits, KNOWN_STEPS_MAX);
     return patterns;
 }
@@ -169,8 +169,8 @@ static struct log_patterns *new_patterns(void)
 int log_patterns_read(struct log_patterns **patterns, const char *text, struct error *error)
 {
     *patterns = new_patterns();
-    (*patterns)->stack = pcre2_jit_stack_create(32 * 1024, STACK_MAX, NULL);
-    pcre2_jit_stack_assign((*patterns)->limits, NULL, (*patterns)->stack);
+    (*patterns)->stack = pcre2_jit_stack_create(32 * 1024, STACK_MAX, nullptr);
+    pcre2_jit_stack_assign((*patterns)->limits, nullptr, (*patterns)->stack);
     pcre2_set_match_limit((*patterns)->limits, STEPS_MAX);
     int code;
     if (text[0] == '@') {
@@ -180,14 +180,14 @@ int log_patterns_read(struct log_patterns **patterns, const char *text, struct e
     }
     if (code != 0) {
         log_patterns_free(*patterns);
-        *patterns = NULL;
+        *patterns = nullptr;
     }
     return code;
 }
 
 void log_patterns_free(struct log_patterns *patterns)
 {
-    if (patterns == NULL) {
+    if (patterns == nullptr) {
         return;
     }
     for (size_t i = 0; i < patterns->count; i++) {
@@ -227,7 +227,7 @@ bool log_patterns_may_know(struct text line)
     static const char *const marks[] = {"] de [", "ordem_local=", " com ID="};
 
     for (size_t i = 0; i < COUNT_OF(marks); i++) {
-        if (memmem(line.bytes, line.length, marks[i], strlen(marks[i])) != NULL) {
+        if (memmem(line.bytes, line.length, marks[i], strlen(marks[i])) != nullptr) {
             return true;
         }
     }
@@ -238,10 +238,10 @@ const struct log_patterns *log_patterns_known(void)
 {
     static struct log_patterns *patterns;
 
-    if (patterns == NULL) {
+    if (patterns == nullptr) {
         patterns = new_patterns();
         for (size_t i = 0; i < COUNT_OF(known); i++) {
-            add_pattern(patterns, known[i], strlen(known[i]), NULL);
+            add_pattern(patterns, known[i], strlen(known[i]), nullptr);
         }
     }
     return patterns;
@@ -271,7 +271,7 @@ static struct text group_text(const struct line_match *match, const char *name)
                                  places[2 * number + 1] - places[2 * number]};
         }
     }
-    return (struct text){0};
+    return (struct text){};
 }
 
 static int64_t number_of(struct text digits)
@@ -284,14 +284,14 @@ static int64_t number_of(struct text digits)
 /* A value that is not JSON becomes a string. */
 static struct text value_of(struct log_line_reader *reader, struct text value)
 {
-    if (value.bytes == NULL) {
+    if (value.bytes == nullptr) {
         return value;
     }
     buffer_clear(&reader->json);
     json_add_value(&reader->json, "{\"value\":", value);
     buffer_add_char(&reader->json, '}');
-    bool is_json =
-        json_object_read(&reader->object, buffer_text(&reader->json), NULL) == 0 && reader->object.count == 1;
+    bool is_json = json_object_read(&reader->object, buffer_text(&reader->json), nullptr) == 0 &&
+                   reader->object.count == 1;
     const struct json_member string = {.text = value, .kind = JSON_STRING};
     return log_record_value(&reader->value, is_json ? &reader->object.members[0] : &string);
 }
@@ -301,14 +301,14 @@ static struct text event_of(const struct line_match *match)
     struct text logged = group_text(match, "event");
 
     for (size_t i = 0; match->names_event && i < COUNT_OF(event_groups); i++) {
-        if (group_text(match, event_groups[i]).bytes != NULL) {
+        if (group_text(match, event_groups[i]).bytes != nullptr) {
             return text_of(event_groups[i]);
         }
     }
-    if (logged.bytes != NULL) {
+    if (logged.bytes != nullptr) {
         return logged;
     }
-    return text_of(group_text(match, "leader").bytes != NULL ? "leader" : "deliver");
+    return text_of(group_text(match, "leader").bytes != nullptr ? "leader" : "deliver");
 }
 
 /* The group `node`, else the container in Compose's prefix, else the name of the file. */
@@ -320,10 +320,10 @@ static struct text node_of(const struct line_match *match, struct log_line_reade
     if (node.length > 0 && reader->dialect.node_place.word == 0) {
         reader->dialect.node_place = name_place_of(line, node);
     }
-    if (node.bytes == NULL && bar != NULL && bar > line.bytes && bar[-1] == ' ') {
+    if (node.bytes == nullptr && bar != nullptr && bar > line.bytes && bar[-1] == ' ') {
         node = text_trim((struct text){line.bytes, (size_t)(bar - line.bytes)});
     }
-    return node.bytes != NULL ? node : text_of(reader->file);
+    return node.bytes != nullptr ? node : text_of(reader->file);
 }
 
 static void add_to_name(struct buffer *name, struct text part)
@@ -339,13 +339,13 @@ static unsigned matched_groups(const struct log_record *record, struct text seq)
 {
     unsigned groups = 0;
 
-    if (record->message_uuid.bytes != NULL) {
+    if (record->message_uuid.bytes != nullptr) {
         groups |= BY_UUID;
     }
-    if (record->sender_id.bytes != NULL) {
+    if (record->sender_id.bytes != nullptr) {
         groups |= BY_SENDER;
     }
-    if (seq.bytes != NULL) {
+    if (seq.bytes != nullptr) {
         groups |= BY_SEQ;
     }
     return groups;
@@ -368,7 +368,7 @@ static void name_command(struct log_line_reader *reader, struct text seq, struct
         return;
     }
     buffer_clear(&reader->name);
-    buffer_reserve(&reader->name, 1); /* an empty id must not be NULL */
+    buffer_reserve(&reader->name, 1); /* an empty id must not be nullptr */
     if (groups & BY_SENDER) {
         add_to_name(&reader->name, record->sender_id);
     }
@@ -411,13 +411,13 @@ static enum log_line_kind fill(struct log_line_reader *reader, const struct line
     if (reader->dialect.skips_sends && text_is(record->event, "send")) {
         record->event = text_of("submit"); /* no verdict uses this event */
     }
-    if (record->command_type.bytes == NULL && record->value.bytes != NULL) {
+    if (record->command_type.bytes == nullptr && record->value.bytes != nullptr) {
         record->command_type = text_of("SET");
     }
     /* A uuid lets the history find the sender from the send lines, even if other nodes relay the command. */
-    bool has_uuid = record->message_uuid.bytes != NULL && !(reader->dialect.ignored_groups & BY_UUID);
+    bool has_uuid = record->message_uuid.bytes != nullptr && !(reader->dialect.ignored_groups & BY_UUID);
     bool needs_sender =
-        !has_uuid && record->sender_id.bytes == NULL && !(reader->dialect.ignored_groups & BY_SENDER);
+        !has_uuid && record->sender_id.bytes == nullptr && !(reader->dialect.ignored_groups & BY_SENDER);
     if (needs_sender && text_is(record->event, "send")) {
         record->sender_id = record->node;
     }
@@ -444,7 +444,7 @@ static void note_unused(struct unused *unused, const struct line_match *match,
     if (!is_known && unused->event_count < UNKNOWN_MAX) {
         char *quoted = STRING_OF(" \"%.*s\"", text_precision(event, QUOTED_MAX), event.bytes);
         text_make_printable(quoted);
-        if (strstr(buffer_string(&unused->events), quoted) == NULL) {
+        if (strstr(buffer_string(&unused->events), quoted) == nullptr) {
             buffer_add_string(&unused->events, quoted);
             unused->event_count++;
         }
@@ -479,7 +479,7 @@ enum log_line_kind log_patterns_match(const struct log_patterns *patterns, struc
 
 static void warn(const char *sentence)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     wrap_paragraph(&lines, "lab: ", sentence);
     fputs(buffer_string(&lines), stderr);
@@ -489,8 +489,8 @@ static void warn(const char *sentence)
 void log_patterns_warn(const struct log_patterns *patterns)
 {
     struct unused *unused = patterns->unused;
-    struct buffer groups = {0};
-    struct buffer events = {0};
+    struct buffer groups = {};
+    struct buffer events = {};
 
     for (size_t i = 0; i < COUNT_OF(event_groups); i++) {
         buffer_add_format(&events, " %s", event_groups[i]);
@@ -535,7 +535,7 @@ bool log_patterns_may_ignore_node(const struct log_patterns *patterns)
 static struct text find_stand_in(const struct log_patterns *patterns, struct text line, const char *group)
 {
     size_t i = 0;
-    struct date_habits dates = {0};
+    struct date_habits dates = {};
     int64_t time_us;
 
     while (i < patterns->count && pcre2_match(patterns->items[i], (PCRE2_SPTR)line.bytes, line.length, 0, 0,
@@ -601,7 +601,7 @@ static int record_progress(pcre2_callout_block *at, void *data)
 
 void log_patterns_explain(const struct log_patterns *patterns, struct text lines, struct buffer *out)
 {
-    pcre2_match_context *context = pcre2_match_context_create(NULL);
+    pcre2_match_context *context = pcre2_match_context_create(nullptr);
     struct mismatch best = {.rest = text_of("")};
     struct text expected = text_of("");
     unsigned best_line = 0;
@@ -611,7 +611,7 @@ void log_patterns_explain(const struct log_patterns *patterns, struct text lines
         size_t at;
         pcre2_code *traced =
             pcre2_compile((PCRE2_SPTR)patterns->texts[i], PCRE2_ZERO_TERMINATED,
-                          OPTIONS | PCRE2_AUTO_CALLOUT | PCRE2_NO_START_OPTIMIZE, &code, &at, NULL);
+                          OPTIONS | PCRE2_AUTO_CALLOUT | PCRE2_NO_START_OPTIMIZE, &code, &at, nullptr);
         struct text rest = lines;
         for (unsigned number = 1; rest.length > 0; number++) {
             struct mismatch here = {.rest = text_take(&rest, '\n')};

@@ -51,9 +51,9 @@ static void convert(struct conversion *log, void (*fill)(struct log_rewrite *))
     }
     lseek(log->descriptor, 0, SEEK_SET);
     rewrite->in = gzdopen(fcntl(log->descriptor, F_DUPFD_CLOEXEC, 0), "rb");
-    rewrite->out = rewrite->in != NULL ? tmpfile() : NULL;
-    if (rewrite->out == NULL) {
-        refuse(log, rewrite->in != NULL ? "a temporary file" : log->path);
+    rewrite->out = rewrite->in != nullptr ? tmpfile() : nullptr;
+    if (rewrite->out == nullptr) {
+        refuse(log, rewrite->in != nullptr ? "a temporary file" : log->path);
         gzclose(rewrite->in);
         return;
     }
@@ -129,7 +129,7 @@ static void decode_utf16(struct log_rewrite *log)
 {
     enum { UNIT = 2, PAIR = 4 }; /* bytes */
     enum byte_order order = utf16_order(log->start);
-    struct buffer utf8 = {0};
+    struct buffer utf8 = {};
     char block[BLOCK];
     struct text rest = {block, 0};
 
@@ -208,7 +208,7 @@ int log_make_plain(int descriptor, const char *path, struct error *error)
         convert(&log, decode_utf16);
     }
     size_t sample = MIN(start->length, SAMPLE);
-    if (memchr(start->bytes, '\r', sample) != NULL && memchr(start->bytes, '\n', sample) == NULL) {
+    if (memchr(start->bytes, '\r', sample) != nullptr && memchr(start->bytes, '\n', sample) == nullptr) {
         convert(&log, end_lines);
     }
     if (log_holds_values(*start)) {

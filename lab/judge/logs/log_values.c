@@ -34,12 +34,12 @@ static void free_envelopes(struct envelopes *reader)
  * object. */
 static bool open_envelope(struct envelopes *reader, struct text json)
 {
-    if (json_object_read(&reader->object, json, NULL) != 0) {
+    if (json_object_read(&reader->object, json, nullptr) != 0) {
         return false;
     }
     const struct json_member *message = json_object_get(&reader->object, "MESSAGE");
     const struct json_member *piece = json_object_get(&reader->object, "log");
-    if (message != NULL && json_object_get(&reader->object, "event") == NULL) {
+    if (message != nullptr && json_object_get(&reader->object, "event") == nullptr) {
         if (message->kind == JSON_ARRAY) {
             add_bytes(&reader->partial, message->text);
         } else {
@@ -48,9 +48,9 @@ static bool open_envelope(struct envelopes *reader, struct text json)
         buffer_add_char(&reader->partial, '\n');
         return true;
     }
-    if (piece != NULL && piece->kind == JSON_STRING &&
-        (json_object_get(&reader->object, "stream") != NULL ||
-         json_object_get(&reader->object, "time") != NULL)) {
+    if (piece != nullptr && piece->kind == JSON_STRING &&
+        (json_object_get(&reader->object, "stream") != nullptr ||
+         json_object_get(&reader->object, "time") != nullptr)) {
         buffer_add_text(&reader->partial, piece->text);
         return true;
     }
@@ -111,8 +111,8 @@ static bool take_character(struct spread_value *value, char c)
 
 void log_put_values(struct log_rewrite *log)
 {
-    struct envelopes reader = {0};
-    struct spread_value value = {0};
+    struct envelopes reader = {};
+    struct spread_value value = {};
     size_t line = 1;
 
     for (int c; (c = gzgetc(log->in)) != EOF;) {
@@ -136,7 +136,7 @@ void log_put_values(struct log_rewrite *log)
 
 static bool is_envelope(struct text line)
 {
-    struct envelopes reader = {0};
+    struct envelopes reader = {};
     bool is_opened = open_envelope(&reader, line);
 
     free_envelopes(&reader);

@@ -19,10 +19,10 @@ static bool is_whole(struct log_line_reader *reader, struct text line)
     if (log_line_read(reader, line, &record) != LOG_LINE_RECORD) {
         return false;
     }
-    if (record.message_uuid.bytes != NULL) {
+    if (record.message_uuid.bytes != nullptr) {
         return uuid_is_valid(record.message_uuid) || record.is_from_screen;
     }
-    return record.message_id.bytes != NULL || !text_is_one_of(record.event, "send receive deliver hold");
+    return record.message_id.bytes != nullptr || !text_is_one_of(record.event, "send receive deliver hold");
 }
 
 /* Appends a piece, after the spaces that the terminal left out at the end of the previous one. */
@@ -36,7 +36,7 @@ static void add_piece(struct buffer *line, struct text piece, size_t width)
 
 static bool is_whole_with(struct log_line_reader *reader, struct text line, struct text piece, size_t width)
 {
-    struct buffer joined = {0};
+    struct buffer joined = {};
 
     buffer_add_text(&joined, line);
     add_piece(&joined, piece, width);
@@ -60,7 +60,7 @@ static bool continues_line(struct log_line_reader *reader, struct text line, siz
     }
     /* The text form still parses if the terminal broke it between two fields, or inside its last field. */
     bool may_be_fields =
-        memchr(next.bytes, '=', next.length) != NULL || text_to_int(next, 0, INT64_MAX, &digits);
+        memchr(next.bytes, '=', next.length) != nullptr || text_to_int(next, 0, INT64_MAX, &digits);
     return last_width + 1 >= width && may_be_fields && is_whole_with(reader, line, next, width);
 }
 
@@ -78,9 +78,9 @@ static bool read_line(gzFile in, struct buffer *line)
 
 void log_join_lines(struct log_rewrite *log)
 {
-    struct log_line_reader reader = {0};
-    struct buffer line = {0};
-    struct buffer piece = {0};
+    struct log_line_reader reader = {};
+    struct buffer line = {};
+    struct buffer piece = {};
     size_t width = log_find_width(log->start);
     size_t last_width = 0;
     size_t began = 1;
@@ -132,8 +132,8 @@ static bool is_wrapped(struct log_line_reader *reader, struct text first, struct
 
 size_t log_find_width(struct text lines)
 {
-    struct log_line_reader reader = {0};
-    struct text before = {0};
+    struct log_line_reader reader = {};
+    struct text before = {};
     size_t widest = find_widest(lines);
     bool found = false;
 

@@ -56,24 +56,24 @@ static struct text find_event(struct text text)
     bool is_dated = skip_shape(&text, DATE_SHAPE);
 
     if (!skip_shape(&text, TIME_SHAPE)) {
-        return (struct text){0};
+        return (struct text){};
     }
     skip_shape(&text, "000");
     if (is_dated && !skip_shape(&text, ZONE_SHAPE) && !skip_shape(&text, "-00:00")) {
-        return (struct text){0};
+        return (struct text){};
     }
     if (!text_skip(&text, " ") || text_take(&text, ' ').length == 0) {
-        return (struct text){0};
+        return (struct text){};
     }
     bool is_word = text.length > 0 && text.bytes[0] >= 'a' && text.bytes[0] <= 'z';
-    return is_word ? text_take(&text, ' ') : (struct text){0};
+    return is_word ? text_take(&text, ' ') : (struct text){};
 }
 
 /* True where an object or a line of version 1 begins. A later time is one of its values. */
 static bool begins_other_form(struct text text)
 {
     if (text_skip(&text, "{")) {
-        return text.length > 0 && strchr("\"' ", text.bytes[0]) != NULL;
+        return text.length > 0 && strchr("\"' ", text.bytes[0]) != nullptr;
     }
     return text_skip(&text, " [node=");
 }
@@ -82,14 +82,14 @@ static bool begins_other_form(struct text text)
  * replaces an earlier one, unless a command or a value of the earlier one is between them. */
 struct text screen_line_find(struct text line)
 {
-    struct text found = {0};
+    struct text found = {};
 
     for (struct text rest = line; rest.length > 0; rest = (struct text){rest.bytes + 1, rest.length - 1}) {
         char c = rest.bytes[0];
         if (begins_other_form(rest) || (found.length > 0 && (c == '"' || c == '='))) {
             break;
         }
-        struct text event = isdigit((unsigned char)c) ? find_event(rest) : (struct text){0};
+        struct text event = isdigit((unsigned char)c) ? find_event(rest) : (struct text){};
         if (event.length > 0) {
             found = rest;
             if (text_is_one_of(event, COMMAND_EVENTS)) {
@@ -144,10 +144,10 @@ static struct text take_piece(struct text *rest, const char *ends)
 
     if (has_shape(*rest, "\"") || has_shape(*rest, "{") || has_shape(*rest, "[")) {
         if (!json_scan_skip(&scan, &piece)) {
-            return (struct text){0};
+            return (struct text){};
         }
     } else {
-        while (piece.length < rest->length && strchr(ends, rest->bytes[piece.length]) == NULL) {
+        while (piece.length < rest->length && strchr(ends, rest->bytes[piece.length]) == nullptr) {
             piece.length++;
         }
     }
@@ -167,7 +167,7 @@ static bool has_bare_word(struct text rest)
 {
     struct text word = text_take(&rest, ' ');
 
-    return word.length > 0 && word.bytes[0] != '"' && memchr(word.bytes, '=', word.length) == NULL;
+    return word.length > 0 && word.bytes[0] != '"' && memchr(word.bytes, '=', word.length) == nullptr;
 }
 
 /* Converts an id. One in quotes is not a UUID, and is never shortened. */
@@ -241,7 +241,7 @@ static bool restore_fields(const struct json_object *object, bool has_command, s
     const struct json_member *local = json_object_get(object, "local");
     struct text ballot = json_object_text(object, "ballot");
 
-    if (local != NULL) {
+    if (local != nullptr) {
         (void)text_to_int(local->text, 0, INT64_MAX, &record->ordem_local);
     } else if (has_command && text_is(record->event, "deliver")) {
         record->ordem_local = record->seq;
@@ -249,15 +249,15 @@ static bool restore_fields(const struct json_object *object, bool has_command, s
     (void)text_to_int(text_take(&ballot, '.'), 0, INT64_MAX, &record->proposal_number);
     (void)text_to_int(ballot, 0, INT64_MAX, &record->proposer_id);
     record->is_from_screen = true;
-    if (record->installed_seq != LOG_RECORD_NO_NUMBER && record->from.bytes == NULL) {
+    if (record->installed_seq != LOG_RECORD_NO_NUMBER && record->from.bytes == nullptr) {
         return false; /* `from` follows that number */
     }
-    if (id == NULL || record->message_uuid.bytes != NULL) {
-        record->short_id = id != NULL ? id->text : (struct text){0};
+    if (id == nullptr || record->message_uuid.bytes != nullptr) {
+        record->short_id = id != nullptr ? id->text : (struct text){};
         return true;
     }
     record->message_uuid = id->text;
-    record->short_id = is_short_id(id->text) ? id->text : (struct text){0};
+    record->short_id = is_short_id(id->text) ? id->text : (struct text){};
     return !text_has_control(id->text) && !text_is(record->event, "send");
 }
 
@@ -294,7 +294,7 @@ static void restore_date(struct screen_lines *screen, struct screen_node *node, 
 
 static void note_value(struct screen_lines *screen, struct text value)
 {
-    if (value.length > strlen(TIME_SHAPE) && memchr(value.bytes, ':', value.length) != NULL &&
+    if (value.length > strlen(TIME_SHAPE) && memchr(value.bytes, ':', value.length) != nullptr &&
         screen_line_find(value).length > 0 && !text_contains(buffer_text(&screen->values), value)) {
         buffer_add_text(&screen->values, value);
         screen->needs_second_pass = true;
@@ -326,8 +326,8 @@ static bool has_typed_set(struct text prefix)
 static bool interrupts_typing(const struct screen_lines *screen, const struct screen_node *node,
                               const struct log_record *record)
 {
-    return node != NULL && node == &screen->nodes[screen->last_node] && !has_shape(record->ts, DATE_SHAPE) &&
-           record->wall_us >= node->of_day_us;
+    return node != nullptr && node == &screen->nodes[screen->last_node] &&
+           !has_shape(record->ts, DATE_SHAPE) && record->wall_us >= node->of_day_us;
 }
 
 /* ---- the line ---- */
@@ -339,7 +339,7 @@ static struct screen_node *find_node(const struct screen_lines *screen, struct t
             return &screen->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* True for a line that only Ordem prints. A sentence of another program, such as "INFO received message
@@ -353,7 +353,7 @@ static bool is_own_line(const struct log_record *record, struct text event, bool
                (command_type_find(record->command_type, &type) || record->seq != LOG_RECORD_NO_NUMBER);
     }
     return text_is(event, "start") && has_shape(record->ts, DATE_SHAPE) &&
-           (record->part.bytes != NULL || record->role.bytes != NULL);
+           (record->part.bytes != nullptr || record->role.bytes != nullptr);
 }
 
 enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text line, struct text own,
@@ -367,7 +367,7 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
     struct text event = text_take(&rest, ' ');
     struct text head = {own.bytes, (size_t)(event.bytes + event.length - own.bytes)};
     struct screen_node *node = find_node(screen, name);
-    bool has_usual_prefix = prefix.length == (node != NULL ? node->prefix_length : 0);
+    bool has_usual_prefix = prefix.length == (node != nullptr ? node->prefix_length : 0);
     bool has_command = false;
 
     /* A user may have pasted a real line as a value. The real one has the prefix of the node's other lines.
@@ -380,12 +380,12 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
     add_piece(&reader->json, "node", name);
     bool is_valid = convert_event(&reader->json, event, rest, &has_command);
     buffer_add_char(&reader->json, '}');
-    is_valid = is_valid && json_object_read(&reader->object, buffer_text(&reader->json), NULL) == 0 &&
-               log_record_fill(reader, (struct text){0}, record) == LOG_LINE_RECORD &&
+    is_valid = is_valid && json_object_read(&reader->object, buffer_text(&reader->json), nullptr) == 0 &&
+               log_record_fill(reader, (struct text){}, record) == LOG_LINE_RECORD &&
                text_equal(record->node, name) && restore_fields(&reader->object, has_command, record);
 
     bool is_own = is_valid ? is_own_line(record, event, has_command) : screen_line_is_garbled(own);
-    if (node == NULL && !is_own) {
+    if (node == nullptr && !is_own) {
         screen->needs_second_pass = true;
         return LOG_LINE_FOREIGN;
     }
@@ -405,9 +405,9 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
     if (may_be_value || !is_valid) {
         return LOG_LINE_DAMAGED;
     }
-    if (node == NULL) {
+    if (node == nullptr) {
         node = memory_add(screen->nodes, screen->node_count, screen->node_capacity);
-        *node = (struct screen_node){0};
+        *node = (struct screen_node){};
         text_copy(node->name, sizeof node->name, name);
     }
     screen->last_node = (size_t)(node - screen->nodes);
@@ -429,5 +429,5 @@ void screen_lines_free(struct screen_lines *screen)
 {
     free(screen->nodes);
     buffer_free(&screen->values);
-    *screen = (struct screen_lines){0};
+    *screen = (struct screen_lines){};
 }

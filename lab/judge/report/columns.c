@@ -68,7 +68,7 @@ static void print_row(const struct page *page, const struct column *columns, siz
         fprintf(page->out, "%*s%s", (int)padding, "", column->margin);
         padding = column->width;
         if (row < column->count) {
-            struct buffer cell = {0};
+            struct buffer cell = {};
             add_cut_cell(&cell, columns, count, column, row);
             page_print(page, column->cells[row].style, buffer_string(&cell));
             padding -= text_width(buffer_text(&cell));
@@ -100,9 +100,9 @@ void column_add_step_of_kind(struct column *column, enum event_kind kind, struct
                                         [EVENT_DISCARD] = N_("discard {1}"),
                                         [EVENT_FAULT] = N_("lost    {1}"),
                                         [EVENT_RECOVER] = N_("copy up to {1}")};
-    struct buffer step = {0};
+    struct buffer step = {};
 
-    sentence_add(&step, NULL, _(forms[kind]), the_text(command));
+    sentence_add(&step, nullptr, _(forms[kind]), the_text(command));
     column_add(column, kind == EVENT_DELIVER ? STYLE_PLAIN : STYLE_DOUBT, buffer_text(&step));
     buffer_free(&step);
 }
@@ -111,7 +111,7 @@ void column_remove_padding(struct column_cell *cell)
 {
     char *gap = strchr(cell->text, ' ');
 
-    if (gap != NULL) {
+    if (gap != nullptr) {
         const char *command = gap + strspn(gap, " ");
         memmove(gap + 1, command, strlen(command) + 1);
     }
@@ -176,7 +176,7 @@ static void describe_numbered(struct buffer *out, const struct history *history,
 
 void column_add_step(struct column *column, const struct history *history, uint32_t event)
 {
-    struct buffer command = {0};
+    struct buffer command = {};
 
     describe_numbered(&command, history, event);
     column_add_step_of_kind(column, history->events[event].kind, buffer_text(&command));

@@ -26,9 +26,9 @@ static struct batch *batch_of(const struct tracer *tracer, uint32_t event)
 /* True if the event is about a message of one of these steps. Accepts HISTORY_NONE. */
 static bool is_step(const struct tracer *tracer, uint32_t event, const char *steps)
 {
-    const char *step = event != HISTORY_NONE ? tracer->run->drawn[event].step : NULL;
+    const char *step = event != HISTORY_NONE ? tracer->run->drawn[event].step : nullptr;
 
-    return step != NULL && text_is_one_of(text_of(step), steps);
+    return step != nullptr && text_is_one_of(text_of(step), steps);
 }
 
 static void name_steps(struct tracer *tracer)

@@ -71,7 +71,7 @@ static bool was_running_at(const struct history *history, uint32_t receipt, uint
 {
     const struct incarnation *incarnation = history_incarnation_of(history, receipt);
 
-    return incarnation != NULL && incarnation->start_us <= history_time(history, sending);
+    return incarnation != nullptr && incarnation->start_us <= history_time(history, sending);
 }
 
 /* Links `steps[at]` to the steps before it, from `first` on. */

@@ -22,7 +22,7 @@ static uint32_t find_cause_of_answer(const struct history *history, uint32_t ans
     const struct operation *operation = history_operation_of(history, number);
     uint32_t delivery = history_delivery(history, history->commands[number].sender_process, number);
 
-    if (operation == NULL || operation->complete != answer || operation->status != OPERATION_OK) {
+    if (operation == nullptr || operation->complete != answer || operation->status != OPERATION_OK) {
         return HISTORY_NONE;
     }
     bool in_time =
@@ -121,7 +121,7 @@ static void trace_added_messages(struct drawn_run *run)
 {
     const struct history *history = run->history;
     uint32_t *causes = rule_find_causes(history, run->order);
-    struct names arrived = {0}; /* pairs of a send and a process that it has reached */
+    struct names arrived = {}; /* pairs of a send and a process that it has reached */
 
     for (size_t rank = 0; rank < history->event_count; rank++) {
         uint32_t number = run->order[rank];

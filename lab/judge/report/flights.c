@@ -172,11 +172,11 @@ static struct flight *find_flight(struct flights *flights, const struct traffic_
             return flight;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The broker delivers a command again if its receiver was killed while it held the command. Returns the
- * flight that the hold at `at` continues, or NULL. */
+ * flight that the hold at `at` continues, or nullptr. */
 static struct flight *find_redelivered(struct flights *flights, size_t at)
 {
     const struct traffic_event *events = flights->traffic->events;
@@ -184,7 +184,7 @@ static struct flight *find_redelivered(struct flights *flights, size_t at)
     size_t killed = find_latest(flights->traffic, at, TRAFFIC_KILL, event->node);
 
     if (!traffic_is_command(event) || killed == FLIGHT_NONE) {
-        return NULL;
+        return nullptr;
     }
     for (size_t i = flights->count; i-- > 0;) {
         struct flight *flight = &flights->items[i];
@@ -194,14 +194,14 @@ static struct flight *find_redelivered(struct flights *flights, size_t at)
             return flight;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void follow_hold(struct flights *flights, size_t at)
 {
     struct flight *flight = find_redelivered(flights, at);
 
-    if (flight == NULL) {
+    if (flight == nullptr) {
         flight = add_flight(flights, at);
     }
     flight->line = &flights->traffic->events[at];
@@ -233,7 +233,7 @@ static void follow_message(struct flights *flights, size_t at)
     bool goes_on = event->type == TRAFFIC_STALL || (is_release_or_drop && traffic_is_command(event)) ||
                    (event->type == TRAFFIC_RELEASE && traffic->is_traced);
 
-    if (flight == NULL) {
+    if (flight == nullptr) {
         flight = add_flight(flights, at);
     }
     flight->is_held = false;

@@ -35,13 +35,13 @@ static const struct fault {
 
 /* ---- which guarantees held by luck ---- */
 
-/* `plan` may be NULL. */
+/* `plan` may be nullptr. */
 static bool is_unpromised(const struct report *report, const struct part_plan *plan, enum guarantee guarantee)
 {
     struct run_options run;
     bool clients_wait = subject_find_run(report, &run) && run.wait;
 
-    return plan != NULL && part_plan_breaks(plan, promise_of(guarantee), clients_wait);
+    return plan != nullptr && part_plan_breaks(plan, promise_of(guarantee), clients_wait);
 }
 
 static bool is_lucky(const struct report *report, const struct part_plan *plan, enum guarantee guarantee)
@@ -63,7 +63,7 @@ bool luck_needs_wait(const struct report *report, enum guarantee guarantee)
 const char *luck_remark(const struct report *report, enum guarantee guarantee)
 {
     if (!is_lucky(report, subject_find_part(&report->history), guarantee)) {
-        return NULL;
+        return nullptr;
     }
     return luck_needs_wait(report, guarantee) ? _("promised only with --wait") : _("not promised");
 }
@@ -93,7 +93,7 @@ void luck_print_expected(const struct page *page, const struct report *report, e
 {
     const struct part_plan *plan = subject_find_part(&report->history);
 
-    if (plan != NULL && is_expected(report, guarantee)) {
+    if (plan != nullptr && is_expected(report, guarantee)) {
         fprintf(page->out,
                 luck_needs_wait(report, guarantee)
                     ? _("  The ✗ is expected: %s promises \"%s\" only with --wait.\n")
@@ -129,7 +129,7 @@ static void add_faults(const struct part_plan *plan, unsigned lucky, struct buff
  * Suggesting that race again would be useless. */
 static bool has_passed_race(const struct run_options *run, unsigned lucky)
 {
-    if (run == NULL || !run->races) {
+    if (run == nullptr || !run->races) {
         return false;
     }
     /* `lab try` gives all nodes the same rule. */
@@ -143,7 +143,7 @@ static void add_programs(const struct run_options *run, struct buffer *command)
     if (run->is_short) {
         buffer_add_string(command, " --short");
     }
-    if (run->rule != NULL) {
+    if (run->rule != nullptr) {
         buffer_add_string(command, " --rule ");
         argument_quote(run->rule, command);
         return;
@@ -158,7 +158,7 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
                   struct buffer *command)
 {
     const struct part_plan *plan = subject_find_part(&report->history);
-    struct buffer titles = {0};
+    struct buffer titles = {};
     unsigned lucky = 0;
     unsigned count = 0;
 
@@ -185,11 +185,11 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
                           plan->name, buffer_string(&titles));
         buffer_add_format(command, "%s run %s", name_lab(hides_paths), plan->name);
         add_faults(plan, lucky, command);
-        if (report->run != NULL && report->run->write[0] != '\0' && !hides_paths) {
+        if (report->run != nullptr && report->run->write[0] != '\0' && !hides_paths) {
             buffer_add_format(command, " --write %s", report->run->write);
         }
     }
-    if (report->run != NULL && !hides_paths) {
+    if (report->run != nullptr && !hides_paths) {
         add_programs(report->run, command);
     }
     buffer_free(&titles);
@@ -200,7 +200,7 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
  * user's group. */
 static bool is_in_compose(void)
 {
-    return program_is_in_part_image() || config_text(GROUP_FOLDER_VARIABLE, NULL) != NULL;
+    return program_is_in_part_image() || config_text(GROUP_FOLDER_VARIABLE, nullptr) != nullptr;
 }
 
 /* After a run of a short program without a violation, suggests `lab try`: one run misses most mistakes of an
@@ -208,9 +208,9 @@ static bool is_in_compose(void)
 static void print_search(const struct page *page, const struct report *report, struct text advised)
 {
     const struct run_options *run = report->run;
-    struct buffer command = {0};
+    struct buffer command = {};
 
-    if (run == NULL || !run->is_short || judgement_outcome(&report->judgement) == OUTCOME_VIOLATED) {
+    if (run == nullptr || !run->is_short || judgement_outcome(&report->judgement) == OUTCOME_VIOLATED) {
         return;
     }
     buffer_add_format(&command, "%s try %s", name_lab(false), run->part);
@@ -223,8 +223,8 @@ static void print_search(const struct page *page, const struct report *report, s
 
 void luck_print(const struct page *page, const struct report *report, const char *gap)
 {
-    struct buffer sentence = {0};
-    struct buffer command = {0};
+    struct buffer sentence = {};
+    struct buffer command = {};
 
     if (!is_in_compose() && luck_explain(report, false, &sentence, &command)) {
         /* A command must stay on one line, to be copied. */
@@ -242,8 +242,8 @@ void luck_print(const struct page *page, const struct report *report, const char
 
 void luck_print_briefly(const struct page *page, const struct report *report)
 {
-    struct buffer sentence = {0};
-    struct buffer command = {0};
+    struct buffer sentence = {};
+    struct buffer command = {};
 
     if (!is_in_compose() && luck_explain(report, false, &sentence, &command)) {
         fprintf(page->out, _("  Luck? Try: %s\n"), buffer_string(&command));

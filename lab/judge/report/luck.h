@@ -6,8 +6,8 @@
 
 #include "lab/judge/report/report_page.h"
 
-/* Returns "not promised" in the user's language if the guarantee held by luck, and otherwise NULL. The logs
- * must name exactly one part. */
+/* Returns "not promised" in the user's language if the guarantee held by luck, and otherwise nullptr. The
+ * logs must name exactly one part. */
 const char *luck_remark(const struct report *report, enum guarantee guarantee);
 
 /* The same, or "expected" for a violation of such a guarantee. */

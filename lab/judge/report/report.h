@@ -12,8 +12,8 @@ struct report {
     struct log_sources sources;
     struct history history;
     struct judgement judgement;
-    const struct run_options *run; /* the options of the run that wrote the logs; NULL if unknown */
-    const char *short_part;        /* the part of the short Compose group that wrote them, or NULL */
+    const struct run_options *run; /* the options of the run that wrote the logs; nullptr if unknown */
+    const char *short_part;        /* the part of the short Compose group that wrote them, or nullptr */
 };
 
 /* Reads the sources into the history, and judges that. Errors: ERROR_FILE. */
@@ -62,7 +62,7 @@ int report_shiviz(const struct report *report, const char *path, struct error *e
 
 /* ---- subject.c: which part, program and run a report judges ---- */
 
-/* Returns NULL if the logs name no part, or several. */
+/* Returns nullptr if the logs name no part, or several. */
 const struct part_plan *subject_find_part(const struct history *history);
 
 /* Finds the options of the run that wrote the logs. The run.json beside the logs comes first, so that every

@@ -58,7 +58,7 @@ void page_print_padded(const struct page *page, const char *text, size_t width)
 static void print_between(const struct page *page, struct text text, size_t column, size_t indent,
                           size_t limit)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     wrap_text(&lines, text, (struct wrapping){column, indent, limit});
     fputs(buffer_string(&lines), page->out);

@@ -12,7 +12,7 @@ void report_print_subject(struct page *page);
 /* Prints a headline if the service stopped, clients gave up, or a subscriber missed posts. */
 void report_print_outage(struct page *page);
 
-/* Returns the verdict on whether the replicas agree, or NULL if the logs are not about replicas. */
+/* Returns the verdict on whether the replicas agree, or nullptr if the logs are not about replicas. */
 const struct verdict *report_find_agreement(const struct report *report);
 
 /* Appends that verdict as one sentence: the replicas agree, they differ, or the logs cannot tell. */

@@ -97,8 +97,9 @@ static void print_counterexample(struct page *page, enum guarantee chosen, enum 
 /* If the screen has no room for the finding, it says only that a ✓ was not tested. */
 static struct text finding_of(const struct verdict *verdict, enum brevity brevity)
 {
-    static const enum brevity grouped_from[] = {
-        [OUTCOME_HOLDS] = GROUP_HELD, [OUTCOME_VIOLATED] = GROUP_VIOLATED, [OUTCOME_UNKNOWN] = GROUP_UNKNOWN};
+    static const enum brevity grouped_from[] = {[OUTCOME_HOLDS] = GROUP_HELD,
+                                                [OUTCOME_VIOLATED] = GROUP_VIOLATED,
+                                                [OUTCOME_UNKNOWN] = GROUP_UNKNOWN};
 
     if (brevity < grouped_from[verdict->outcome]) {
         return buffer_text(&verdict->finding);
@@ -145,7 +146,7 @@ static void print_group(struct page *page, enum guarantee first, enum brevity br
 {
     const struct judgement *judgement = &page->report->judgement;
     const struct verdict *verdict = &judgement->verdicts[first];
-    struct buffer room = {0};
+    struct buffer room = {};
     struct text remark = remark_on(page->report, first, brevity, &room);
     struct buffer *words = &page->scratch;
     size_t column = 0;
@@ -240,14 +241,14 @@ static void print_screen(struct page *page, struct layout layout)
 /* Counts the rows of a draft, including those of lines that the terminal wraps. */
 static size_t count_rows(const struct page *page, struct layout layout)
 {
-    char *bytes = NULL;
+    char *bytes = nullptr;
     size_t length = 0;
     struct page draft = {.report = page->report,
                          .out = open_memstream(&bytes, &length),
                          .width = page->width};
     size_t rows = 0;
 
-    if (draft.out == NULL) {
+    if (draft.out == nullptr) {
         return 0;
     }
     print_screen(&draft, layout);

@@ -93,7 +93,7 @@ static bool draw_next(struct drawing *drawing, uint32_t process, bool force)
         return true;
     }
     uint32_t cause = kind != EVENT_FAULT ? history_cause(history, number) : HISTORY_NONE;
-    if (cause != HISTORY_NONE && drawing->causes[cause] != NULL) {
+    if (cause != HISTORY_NONE && drawing->causes[cause] != nullptr) {
         for (size_t p = 0; p < history->process_count; p++) {
             clock[p] = MAX(clock[p], drawing->causes[cause][p]);
         }
@@ -146,7 +146,7 @@ int report_shiviz(const struct report *report, const char *path, struct error *e
     const struct history *history = &report->history;
     struct drawing drawing = {.history = history, .out = fopen(path, "we")};
 
-    if (drawing.out == NULL) {
+    if (drawing.out == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%s", path);
     }
     for (size_t p = 0; p < history->process_count; p++) {

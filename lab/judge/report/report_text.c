@@ -60,7 +60,8 @@ static void describe_event(struct buffer *out, const struct history *history, ui
     if (event->command != HISTORY_NONE) {
         describe_logged(out, history, number);
     }
-    if (operation != NULL && operation->complete == number) { /* the value that a GET read, and the status */
+    if (operation != nullptr &&
+        operation->complete == number) { /* the value that a GET read, and the status */
         buffer_add_string(out, operation->value != NAMES_NONE ? " → " : "");
         describe_value(out, history, operation->value);
         buffer_add_format(out, "  %s", _(statuses[operation->status]));
@@ -246,8 +247,8 @@ static void print_counts(struct page *page)
 
     buffer_clear(line);
     buffer_add_string(line, "  ");
-    if (run != NULL) {
-        bool lacks_majority = run_has_quorum(run) && run->quorum != NULL && !run_needs_majority(run);
+    if (run != nullptr) {
+        bool lacks_majority = run_has_quorum(run) && run->quorum != nullptr && !run_needs_majority(run);
         buffer_add_format(line, "%s, %s%s: ", run->part, run_program_title(run),
                           lacks_majority ? ", QUORUM=none" : "");
     }
@@ -276,7 +277,7 @@ void report_print_subject(struct page *page)
 {
     buffer_clear(&page->scratch);
     buffer_add_string(&page->scratch, "  ");
-    if (page->report->run == NULL && subject_describe(page->report, &page->scratch)) {
+    if (page->report->run == nullptr && subject_describe(page->report, &page->scratch)) {
         print_scratch(page);
     }
 }
@@ -303,8 +304,9 @@ static void describe_agreement(const struct report *report, enum guarantee guara
                       judgement->replica_count);
     buffer_add_string(out, judgement->has_older_data ? _(" on the writes in these logs") : "");
     buffer_add_string(out, judgement->verdicts[guarantee].so_far ? _(" so far") : "");
-    buffer_add_string(out, luck_remark(report, guarantee) != NULL ? _(", but this part does not promise that")
-                                                                  : "");
+    buffer_add_string(out, luck_remark(report, guarantee) != nullptr
+                               ? _(", but this part does not promise that")
+                               : "");
 }
 
 static enum guarantee guarantee_of_agreement(const struct judgement *judgement)
@@ -317,8 +319,8 @@ const struct verdict *report_find_agreement(const struct report *report)
     const struct judgement *judgement = &report->judgement;
     enum guarantee guarantee = guarantee_of_agreement(judgement);
 
-    return judgement_why_unjudged(judgement, guarantee).bytes == NULL ? &judgement->verdicts[guarantee]
-                                                                      : NULL;
+    return judgement_why_unjudged(judgement, guarantee).bytes == nullptr ? &judgement->verdicts[guarantee]
+                                                                         : nullptr;
 }
 
 void report_describe_answer(const struct report *report, struct buffer *out)
@@ -345,7 +347,7 @@ bool report_print_answer(struct page *page)
 {
     struct buffer *line = &page->scratch;
 
-    if (report_find_agreement(page->report) == NULL) {
+    if (report_find_agreement(page->report) == nullptr) {
         return false;
     }
     buffer_clear(line);
@@ -390,10 +392,11 @@ void report_print_problems(struct page *page, size_t most)
 
 enum style report_style_of(const struct report *report, enum guarantee guarantee)
 {
-    static const enum style styles[] = {
-        [OUTCOME_HOLDS] = STYLE_GOOD, [OUTCOME_VIOLATED] = STYLE_BAD, [OUTCOME_UNKNOWN] = STYLE_DOUBT};
+    static const enum style styles[] = {[OUTCOME_HOLDS] = STYLE_GOOD,
+                                        [OUTCOME_VIOLATED] = STYLE_BAD,
+                                        [OUTCOME_UNKNOWN] = STYLE_DOUBT};
     const struct verdict *verdict = &report->judgement.verdicts[guarantee];
-    bool is_qualified = verdict->so_far || verdict->is_untested || luck_remark(report, guarantee) != NULL;
+    bool is_qualified = verdict->so_far || verdict->is_untested || luck_remark(report, guarantee) != nullptr;
 
     return is_qualified ? STYLE_DOUBT : styles[verdict->outcome];
 }
@@ -424,7 +427,7 @@ void report_print_verdicts(struct page *page)
             buffer_add_format(&page->scratch, "%s: ", _("so far"));
         }
         buffer_add_text(&page->scratch, buffer_text(&verdict->finding));
-        if (mark != NULL) {
+        if (mark != nullptr) {
             buffer_add_format(&page->scratch, " (%s)", mark);
         }
         page_print_line(page, buffer_text(&page->scratch), sign_end + 2 + width, sign_end + 2 + width);

@@ -10,12 +10,12 @@
 
 const struct part_plan *subject_find_part(const struct history *history)
 {
-    const struct part_plan *found = NULL;
+    const struct part_plan *found = nullptr;
 
-    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
+    for (const struct part_plan *plan = part_plans; plan->name != nullptr; plan++) {
         if (history_is_of(history, plan->name)) {
-            if (found != NULL) {
-                return NULL;
+            if (found != nullptr) {
+                return nullptr;
             }
             found = plan;
         }
@@ -44,14 +44,14 @@ bool subject_find_run(const struct report *report, struct run_options *run)
     if (find_folder(&report->sources, folder) && run_read_description(folder, run, &error) == 0) {
         return true;
     }
-    if (report->run != NULL) {
+    if (report->run != nullptr) {
         *run = *report->run;
     }
-    return report->run != NULL;
+    return report->run != nullptr;
 }
 
-/* Returns NULL unless all replicas have logged the same program. A short program that the lab has not started
- * logs no part. */
+/* Returns nullptr unless all replicas have logged the same program. A short program that the lab has not
+ * started logs no part. */
 static const char *find_program(const struct history *history)
 {
     size_t replicas = 0;
@@ -69,7 +69,7 @@ static const char *find_program(const struct history *history)
     if (replicas > 0 && short_ones == replicas) {
         return "short.c";
     }
-    return replicas > 0 && full_ones == replicas ? _("full program") : NULL;
+    return replicas > 0 && full_ones == replicas ? _("full program") : nullptr;
 }
 
 bool subject_describe(const struct report *report, struct buffer *out)
@@ -78,13 +78,13 @@ bool subject_describe(const struct report *report, struct buffer *out)
     const struct part_plan *plan = subject_find_part(history);
     struct run_options run;
 
-    if (report->short_part != NULL) {
+    if (report->short_part != nullptr) {
         buffer_add_format(out, "%s, short.c", report->short_part);
-    } else if (plan == NULL) {
+    } else if (plan == nullptr) {
         return false;
     } else if (subject_find_run(report, &run)) {
         buffer_add_format(out, "%s, %s", run.part, run_program_title(&run));
-    } else if (find_program(history) != NULL) {
+    } else if (find_program(history) != nullptr) {
         buffer_add_format(out, "%s, %s", plan->name, find_program(history));
     } else {
         buffer_add_string(out, plan->name);

@@ -15,12 +15,12 @@
 
 static enum traffic_type type_of_fault(const struct traffic *traffic, const cJSON *line)
 {
-    bool is_about_command = logged_member(line, "message_uuid") != NULL;
+    bool is_about_command = logged_member(line, "message_uuid") != nullptr;
 
     if (logged_is(line, "fault", "hold")) {
         return TRAFFIC_HOLD;
     }
-    if (logged_is(line, "fault", "release duplicate") && logged_member(line, "number") != NULL) {
+    if (logged_is(line, "fault", "release duplicate") && logged_member(line, "number") != nullptr) {
         return TRAFFIC_RELEASE;
     }
     if (logged_is(line, "fault", "drop")) {
@@ -36,7 +36,7 @@ static enum traffic_type type_of_fault(const struct traffic *traffic, const cJSO
         return traffic->has_datagrams ? TRAFFIC_LOSS : TRAFFIC_STALL;
     }
     /* On a stream, a loss is only a delay. */
-    if (is_about_command && logged_is(line, "fault", "loss") && logged_member(line, "delay_ms") == NULL) {
+    if (is_about_command && logged_is(line, "fault", "loss") && logged_member(line, "delay_ms") == nullptr) {
         return TRAFFIC_LOSS;
     }
     return TRAFFIC_IGNORED;
@@ -73,7 +73,7 @@ static enum traffic_type type_of(const struct traffic *traffic, const cJSON *lin
         return TRAFFIC_IGNORED; /* a server of the chat follows, or waits */
     }
     for (size_t i = 0; i < COUNT_OF(types); i++) {
-        if (logged_is(line, "event", types[i].event) && logged_member(line, types[i].needs) != NULL) {
+        if (logged_is(line, "event", types[i].event) && logged_member(line, types[i].needs) != nullptr) {
             return types[i].type;
         }
     }
@@ -133,10 +133,10 @@ static void disguise_as_command(cJSON *line)
     char *stamp = cJSON_PrintUnformatted(logged_member(line, "stamp"));
     uint64_t id = random_hash(text_of(logged_string(line, "sender_id")));
 
-    if (stamp != NULL) {
+    if (stamp != nullptr) {
         id ^= random_hash(text_of(stamp));
         const char *text = cJSON_GetStringValue(logged_member(line, "stamp")); /* without its escapes */
-        cJSON_AddStringToObject(line, "key", text != NULL ? text : stamp);
+        cJSON_AddStringToObject(line, "key", text != nullptr ? text : stamp);
     }
     cJSON_AddStringToObject(line, "message_uuid", STRING_OF("%" PRIx64, id));
     cJSON_free(stamp);
@@ -345,7 +345,7 @@ static void draw_mark(const struct traffic *traffic, size_t at, struct diagram *
         draw_cut(diagram, event);
         break;
     case TRAFFIC_HEAL:
-        diagram_mark(diagram, NULL, DIAGRAM_HEAL, _("the partition ends"));
+        diagram_mark(diagram, nullptr, DIAGRAM_HEAL, _("the partition ends"));
         break;
     default:
         break;
@@ -377,7 +377,7 @@ static unsigned owner_of(const struct flight *flight)
 static void draw_start(const struct traffic *traffic, struct flight *flight, struct diagram *diagram)
 {
     const struct log_message *message = &flight->line->message;
-    struct buffer label = {0};
+    struct buffer label = {};
 
     flight->arrow = FLIGHT_NONE;
     if (write_label(traffic, flight, &label)) {
@@ -466,5 +466,5 @@ void traffic_draw(struct traffic *traffic, struct diagram *diagram)
 void traffic_free(struct traffic *traffic)
 {
     free(traffic->events);
-    *traffic = (struct traffic){0};
+    *traffic = (struct traffic){};
 }

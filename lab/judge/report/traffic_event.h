@@ -36,9 +36,9 @@ enum traffic_type {
 };
 
 /* The next three functions compare ranges of the enum. */
-_Static_assert(TRAFFIC_HOLD + 1 == TRAFFIC_RELEASE && TRAFFIC_ARRIVAL + 1 == TRAFFIC_DELIVER &&
-                   TRAFFIC_STEP_DOWN + 1 == TRAFFIC_KILL && TRAFFIC_RESTART + 1 == TRAFFIC_CUT,
-               "a new type at the edge of a range needs a change of these functions");
+static_assert(TRAFFIC_HOLD + 1 == TRAFFIC_RELEASE && TRAFFIC_ARRIVAL + 1 == TRAFFIC_DELIVER &&
+                  TRAFFIC_STEP_DOWN + 1 == TRAFFIC_KILL && TRAFFIC_RESTART + 1 == TRAFFIC_CUT,
+              "a new type at the edge of a range needs a change of these functions");
 
 static inline bool traffic_is_intervention(enum traffic_type type)
 {

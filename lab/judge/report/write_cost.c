@@ -39,7 +39,7 @@ static struct chain measure_chain(const struct part_plan *plan, const struct his
                                   const uint32_t *causes, uint32_t event)
 {
     const struct chain broken = {.hops = -1};
-    struct chain chain = {0};
+    struct chain chain = {};
 
     for (size_t steps = 0; steps < history->event_count; steps++) { /* a damaged log may have a cycle */
         const struct event *line = &history->events[event];
@@ -59,7 +59,7 @@ static struct chain measure_chain(const struct part_plan *plan, const struct his
 static struct chain find_longest_chain(const struct part_plan *plan, const struct history *history,
                                        const uint32_t *causes)
 {
-    struct chain longest = {0};
+    struct chain longest = {};
 
     for (uint32_t event = 0; event < history->event_count && longest.hops >= 0; event++) {
         if (history->events[event].kind != EVENT_DELIVER) {

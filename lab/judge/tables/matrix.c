@@ -64,7 +64,7 @@ static void begin_proof(struct proof *proof, const struct run_options *run, stru
 static void copy_proof(struct proof *proof, const struct run_options *run, const struct report *report,
                        const struct verdict *verdict)
 {
-    struct buffer line = {0};
+    struct buffer line = {};
     uint32_t last_source = HISTORY_NONE;
 
     begin_proof(proof, run, buffer_text(&verdict->explanation));
@@ -79,7 +79,7 @@ static void copy_proof(struct proof *proof, const struct run_options *run, const
         last_source = place.source;
         log_sources_line(&report->sources, place, &line);
         text_make_printable(buffer_string(&line));
-        cJSON *item = document_add(proof->evidence, NULL, cJSON_CreateObject());
+        cJSON *item = document_add(proof->evidence, nullptr, cJSON_CreateObject());
         document_add_text(item, "file", text_of(file));
         document_add_int(item, "line", place.number);
         document_add_text(item, "text", text_of(line.bytes));
@@ -113,7 +113,7 @@ static void add_failover_test(struct matrix_cell *cell, const struct run_options
     struct verdict verdict;
     const char *reason = failover_judge(run, &report->history, &report->judgement, &verdict);
 
-    if (reason != NULL) {
+    if (reason != nullptr) {
         cell_add_failure(cell, reason);
         return;
     }
@@ -157,7 +157,7 @@ static bool is_part(const char *name)
 {
     const struct part_plan *plan = part_plan_find(name);
 
-    return plan != NULL && strcmp(plan->name, name) == 0;
+    return plan != nullptr && strcmp(plan->name, name) == 0;
 }
 
 /* Names a rule's row after its file. If another row or a part has that name, it appends a number: chain,
@@ -169,7 +169,7 @@ static void name_rule(struct matrix *matrix, const char *file, char name[MATRIX_
     text_copy(stem, sizeof stem, text_cut(rule_source_stem(file), sizeof stem - 1));
     text_make_printable(stem);
     snprintf(name, MATRIX_NAME_MAX, "%s", stem);
-    for (unsigned number = 2; matrix_find_row(matrix, name) != NULL || is_part(name); number++) {
+    for (unsigned number = 2; matrix_find_row(matrix, name) != nullptr || is_part(name); number++) {
         snprintf(name, MATRIX_NAME_MAX, "%s-%u", stem, number);
     }
 }
@@ -181,18 +181,18 @@ struct matrix_row *matrix_add_row(struct matrix *matrix, const struct part_plan 
     char program[PATH_MAX];
 
     *row = (struct matrix_row){.file = file, .part = plan->name, .title = plan->title};
-    if (file != NULL) {
+    if (file != nullptr) {
         name_rule(matrix, file, row->name);
         row->title = N_("your rule");
     } else {
         text_copy(row->name, sizeof row->name, text_of(plan->name));
     }
-    row->is_built = run_find_program(plan, program, sizeof program, NULL) == 0;
+    row->is_built = run_find_program(plan, program, sizeof program, nullptr) == 0;
     row->lacks_broker = row->is_built && plan->has_broker && !has_rabbitmq;
     row->is_measured = row->is_built && !row->lacks_broker;
     row->speed = (struct matrix_speed){.p50_us = -1, .p99_us = -1, .rate = -1};
     /* A user's rule has no separate coordinator to kill. */
-    if (plan->failover_coordinator == NULL || file != NULL) {
+    if (plan->failover_coordinator == nullptr || file != nullptr) {
         row->cells[PROMISE_COORDINATOR].outcome = CELL_NOT_APPLICABLE;
     }
     matrix->row_count++;
@@ -201,10 +201,10 @@ struct matrix_row *matrix_add_row(struct matrix *matrix, const struct part_plan 
 
 void matrix_init(struct matrix *matrix, bool has_rabbitmq)
 {
-    *matrix = (struct matrix){0};
-    for (const struct part_plan *plan = part_plans; plan->name != NULL; plan++) {
-        if (plan->title != NULL && matrix->row_count < MATRIX_ROWS_MAX) {
-            matrix_add_row(matrix, plan, NULL, has_rabbitmq);
+    *matrix = (struct matrix){};
+    for (const struct part_plan *plan = part_plans; plan->name != nullptr; plan++) {
+        if (plan->title != nullptr && matrix->row_count < MATRIX_ROWS_MAX) {
+            matrix_add_row(matrix, plan, nullptr, has_rabbitmq);
         }
     }
 }
@@ -216,7 +216,7 @@ struct matrix_row *matrix_find_row(struct matrix *matrix, const char *name)
             return &matrix->rows[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static struct write_cost *find_cost(struct matrix_row *row, const struct run_options *run)
@@ -255,7 +255,7 @@ static void add_to_row(struct matrix_row *row, const struct run_options *run, co
 
 void matrix_add_failure(struct matrix_row *row, const struct run_options *run, const char *reason)
 {
-    for (enum promise column = 0; row != NULL && column < PROMISE_COUNT; column++) {
+    for (enum promise column = 0; row != nullptr && column < PROMISE_COUNT; column++) {
         if (promise_columns[column].kind == run_kind_of(run)) {
             cell_add_failure(&row->cells[column], reason);
         }
@@ -268,7 +268,7 @@ void matrix_fail_rule(struct matrix_row *row, const struct error *failure)
     memset(row->costs, 0, sizeof row->costs);
     for (struct matrix_cell *cell = row->cells; cell < row->cells + PROMISE_COUNT; cell++) {
         free_cell(cell);
-        *cell = (struct matrix_cell){0};
+        *cell = (struct matrix_cell){};
         cell_add_failure(cell, failure->words);
     }
 }
@@ -306,7 +306,7 @@ static bool is_inconclusive(const struct run_options *run, const struct report *
     }
     const char *reason = failover_judge(run, &report->history, &report->judgement, &verdict);
     buffer_free(&verdict.explanation);
-    return reason != NULL;
+    return reason != nullptr;
 }
 
 int matrix_add_run(struct matrix_row *row, const char *directory, bool may_repeat, struct error *error)
@@ -328,7 +328,7 @@ int matrix_add_run(struct matrix_row *row, const char *directory, bool may_repea
     if (code == 0 && may_repeat && is_inconclusive(&run, &report)) {
         code = MATRIX_REPEAT;
     }
-    if (code == 0 && row != NULL) {
+    if (code == 0 && row != nullptr) {
         add_to_row(row, &run, &report);
     }
     report_free(&report);
@@ -347,5 +347,5 @@ void matrix_free(struct matrix *matrix)
         }
         free(row->directories);
     }
-    *matrix = (struct matrix){0};
+    *matrix = (struct matrix){};
 }

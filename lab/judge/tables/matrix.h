@@ -28,7 +28,7 @@ enum cell_outcome {
 
 /* A counterexample. It outlives the history that it was found in. */
 struct proof {
-    char *directory; /* the run's folder; NULL if the cell has no counterexample; owned */
+    char *directory; /* the run's folder; nullptr if the cell has no counterexample; owned */
     uint64_t seed;
     struct buffer explanation; /* a sentence or two, without a full stop at the end */
     struct buffer places; /* the quoted lines' places: "parte1-seed42: node1.jsonl:27,29 node2.jsonl:18,30" */
@@ -56,7 +56,7 @@ struct matrix_speed {
 /* A part, or a user's rule that runs on a part. */
 struct matrix_row {
     char name[MATRIX_NAME_MAX]; /* of its column and its folders: the part, or the stem of `file` */
-    const char *file;           /* the rule; NULL for a part. A rule promises nothing */
+    const char *file;           /* the rule; nullptr for a part. A rule promises nothing */
     struct error failure;       /* of a rule that does not compile, crashes or hangs */
     const char *part;           /* "parte1" */
     const char *title;          /* "UDP multicast"; to be translated by _() */
@@ -85,14 +85,14 @@ void matrix_init(struct matrix *matrix, bool has_rabbitmq);
 struct matrix_row *matrix_add_row(struct matrix *matrix, const struct part_plan *plan, const char *file,
                                   bool has_rabbitmq);
 
-/* Returns NULL if no row has that name. */
+/* Returns nullptr if no row has that name. */
 struct matrix_row *matrix_find_row(struct matrix *matrix, const char *name);
 
 #define MATRIX_REPEAT 1
 
-/* Judges the run in that directory and adds it to the row, which may be NULL. A run may show nothing, as on
- * an overloaded machine: its cell becomes unknown, or with `may_repeat` the result is MATRIX_REPEAT. Errors:
- * those of run_read_description and log_sources_read. The matrix changes only if the result is 0. */
+/* Judges the run in that directory and adds it to the row, which may be nullptr. A run may show nothing, as
+ * on an overloaded machine: its cell becomes unknown, or with `may_repeat` the result is MATRIX_REPEAT.
+ * Errors: those of run_read_description and log_sources_read. The matrix changes only if the result is 0. */
 int matrix_add_run(struct matrix_row *row, const char *directory, bool may_repeat, struct error *error);
 
 /* Marks the cells of a failed run as unknown. */

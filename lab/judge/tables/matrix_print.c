@@ -85,7 +85,7 @@ static void add_labels(struct column *column, const struct demo_sizes *sizes)
 static void add_part(struct column *column, const struct matrix_row *row)
 {
     const char *heading =
-        row->file != NULL ? STRING_OF(_("on %s"), row->part) : _(part_plan_find(row->part)->heading);
+        row->file != nullptr ? STRING_OF(_("on %s"), row->part) : _(part_plan_find(row->part)->heading);
 
     column_add(column, STYLE_STRONG, text_of(row->name));
     column_add(column, STYLE_FAINT, text_of(heading));
@@ -173,7 +173,7 @@ void matrix_print_reason(const struct page *page, const struct matrix_row *row, 
 /* A path may be invalid UTF-8, which JSON cannot hold. */
 static void add_string(cJSON *parent, const char *name, struct text text)
 {
-    document_add_text(parent, name, text.bytes != NULL && text_is_utf8(text) ? text : text_of(""));
+    document_add_text(parent, name, text.bytes != nullptr && text_is_utf8(text) ? text : text_of(""));
 }
 
 static cJSON *describe_proof(const struct proof *proof)
@@ -202,7 +202,7 @@ static cJSON *describe_cell(const struct matrix_cell *cell)
     document_add_int(object, "unknown_runs", cell->unknown_runs);
     add_string(object, "why", buffer_text(&cell->why));
     document_add(object, "counterexample",
-                 cell->proof.directory != NULL ? describe_proof(&cell->proof) : cJSON_CreateNull());
+                 cell->proof.directory != nullptr ? describe_proof(&cell->proof) : cJSON_CreateNull());
     return object;
 }
 
@@ -229,7 +229,7 @@ static cJSON *describe_row(const struct matrix_row *row)
     cJSON *object = cJSON_CreateObject();
 
     cJSON_AddStringToObject(object, "part", row->name);
-    if (row->file != NULL) {
+    if (row->file != nullptr) {
         add_string(object, "file", text_of(row->file));
         cJSON_AddStringToObject(object, "runs_on", row->part);
         add_string(object, "error", text_of(row->failure.words));
@@ -237,7 +237,7 @@ static cJSON *describe_row(const struct matrix_row *row)
     cJSON_AddBoolToObject(object, "built", row->is_built);
     cJSON *runs = cJSON_AddArrayToObject(object, "runs");
     for (size_t i = 0; i < row->runs; i++) {
-        add_string(runs, NULL, text_of(row->directories[i]));
+        add_string(runs, nullptr, text_of(row->directories[i]));
     }
     cJSON *cells = cJSON_AddObjectToObject(object, "cells");
     for (enum promise column = 0; column < PROMISE_COUNT; column++) {
@@ -247,9 +247,9 @@ static cJSON *describe_row(const struct matrix_row *row)
     add_figure(cost, "p50_us", (double)row->speed.p50_us);
     add_figure(cost, "p99_us", (double)row->speed.p99_us);
     add_figure(cost, "commands_per_second", row->speed.rate);
-    cJSON *costs = row->sizes.count > 0 ? cJSON_AddArrayToObject(object, "prices") : NULL;
+    cJSON *costs = row->sizes.count > 0 ? cJSON_AddArrayToObject(object, "prices") : nullptr;
     for (size_t i = 0; i < row->sizes.count; i++) {
-        cJSON *size = document_add(costs, NULL, matrix_describe_cost(&row->costs[i]));
+        cJSON *size = document_add(costs, nullptr, matrix_describe_cost(&row->costs[i]));
         document_add_int(size, "nodes", row->sizes.nodes[i]);
     }
     if (row->lacks_broker) {
@@ -263,7 +263,7 @@ cJSON *matrix_document(const struct matrix *matrix)
     cJSON *rows = cJSON_CreateArray();
 
     for (size_t i = 0; i < matrix->row_count; i++) {
-        document_add(rows, NULL, describe_row(&matrix->rows[i]));
+        document_add(rows, nullptr, describe_row(&matrix->rows[i]));
     }
     return rows;
 }

@@ -26,7 +26,7 @@ struct run_summary {
     const char *part; /* "" if the logs name none */
     uint64_t nodes, commands;
     struct run_verdict {
-        const char *sign;   /* NULL if the guarantee does not apply */
+        const char *sign;   /* nullptr if the guarantee does not apply */
         const char *remark; /* "" if there is none */
         enum style style;
     } verdicts[GUARANTEE_COUNT];
@@ -88,12 +88,12 @@ static struct run_verdict summarize_verdict(const struct report *report, enum gu
     const struct verdict *verdict = &report->judgement.verdicts[guarantee];
     const char *remark = luck_mark(report, guarantee);
 
-    if (judgement_why_unjudged(&report->judgement, guarantee).bytes != NULL) {
+    if (judgement_why_unjudged(&report->judgement, guarantee).bytes != nullptr) {
         return (struct run_verdict){.remark = "", .style = STYLE_FAINT};
     }
     if (verdict->is_untested) {
         remark = _("not tested");
-    } else if (remark == NULL) {
+    } else if (remark == nullptr) {
         remark = verdict->so_far ? _("so far") : "";
     }
     return (struct run_verdict){verdict_sign(verdict), remark, report_style_of(report, guarantee)};
@@ -123,14 +123,14 @@ void runs_table_add(struct runs_table *table, const struct report *report, const
     struct run_summary *run = memory_add(table->runs, table->count, table->capacity);
     const struct verdict *agreement = report_find_agreement(report);
 
-    *run = (struct run_summary){.part = plan != NULL ? plan->name : "",
+    *run = (struct run_summary){.part = plan != nullptr ? plan->name : "",
                                 .nodes = report->judgement.nodes,
                                 .commands = report->judgement.commands};
     name_run(run, &report->sources, runs, number);
     for (enum guarantee g = 0; g < GUARANTEE_COUNT; g++) {
         run->verdicts[g] = summarize_verdict(report, g);
     }
-    if (agreement != NULL && agreement->outcome != OUTCOME_UNKNOWN) {
+    if (agreement != nullptr && agreement->outcome != OUTCOME_UNKNOWN) {
         report_describe_answer(
             report, &run->notes[agreement->outcome == OUTCOME_HOLDS ? NOTE_AGREEMENT : NOTE_DIFFERENCE]);
     }
@@ -161,7 +161,7 @@ static void print_row(struct runs_screen *screen, const char *label)
 static bool has_row(const struct runs_screen *screen, enum guarantee guarantee)
 {
     for (size_t i = 0; i < screen->count; i++) {
-        if (screen->runs[i]->verdicts[guarantee].sign != NULL) {
+        if (screen->runs[i]->verdicts[guarantee].sign != nullptr) {
             return true;
         }
     }
@@ -208,11 +208,11 @@ static void print_verdicts(struct runs_screen *screen, enum guarantee guarantee)
     for (size_t i = 0; i < screen->count; i++) {
         const struct run_verdict *verdict = &screen->runs[i]->verdicts[guarantee];
         struct column *column = &screen->columns[1 + i];
-        const char *sign = verdict->sign != NULL ? verdict->sign : "–";
+        const char *sign = verdict->sign != nullptr ? verdict->sign : "–";
         struct text cell = text_trim(text_of(STRING_OF("%s %s", sign, verdict->remark)));
         bool fits = text_width(cell) <= column->width;
         column_add(column, verdict->style, fits ? cell : text_of(STRING_OF("%s *", sign)));
-        screen->has_dash |= verdict->sign == NULL;
+        screen->has_dash |= verdict->sign == nullptr;
         screen->has_star |= !fits;
     }
     print_row(screen, guarantee_title(guarantee));
@@ -277,7 +277,7 @@ static size_t add_footer(const struct runs_screen *screen, size_t all_runs, stru
 static void print_notes(const struct runs_screen *screen, size_t rows)
 {
     static const char *const signs[] = {[NOTE_DIFFERENCE] = "✗", [NOTE_DOUBT] = "!", [NOTE_AGREEMENT] = "✓"};
-    struct buffer lines[RUNS_SHOWN] = {0};
+    struct buffer lines[RUNS_SHOWN] = {};
 
     for (enum note_kind kind = 0; kind < NOTE_KINDS; kind++) {
         for (size_t i = 0; i < screen->count; i++) {
@@ -307,7 +307,7 @@ void runs_table_print(const struct runs_table *table, size_t worst, FILE *out, b
 {
     struct runs_screen screen = {.page = page_on(out, colour), .count = MIN(table->count, RUNS_SHOWN)};
     size_t first = table->count - screen.count;
-    struct buffer footer = {0};
+    struct buffer footer = {};
 
     for (size_t i = 0; i < screen.count; i++) {
         screen.runs[i] = &table->runs[i == 0 ? MIN(first, worst) : first + i];
@@ -330,5 +330,5 @@ void runs_table_free(struct runs_table *table)
         }
     }
     free(table->runs);
-    *table = (struct runs_table){0};
+    *table = (struct runs_table){};
 }

@@ -6,11 +6,8 @@
 #include <stdlib.h>
 
 /* The browser reports the abort as an error. */
-void invariant_fail(const char *file, int line, const char *condition)
+void invariant_fail(const char *, int, const char *)
 {
-    (void)file;
-    (void)line;
-    (void)condition;
     abort();
 }
 

@@ -30,17 +30,15 @@ struct option_kind {
     const char *commands;     /* that have this option, separated by spaces */
     enum option_scope scope;
     const char *help;
-    /* Parses the value into the option's field. NULL for a flag. */
+    /* Parses the value into the option's field. nullptr for a flag. */
     int (*read)(void *field, const struct option_kind *kind, const char *text, struct error *error);
     size_t offset;       /* of the option's field in struct lab_options */
     unsigned low, high;  /* the limits of a number */
     const char *setting; /* the variable of a network option */
 };
 
-static int read_text(void *field, const struct option_kind *kind, const char *text, struct error *error)
+static int read_text(void *field, const struct option_kind *, const char *text, struct error *)
 {
-    (void)kind;
-    (void)error;
     *(const char **)field = text;
     return 0;
 }
@@ -97,7 +95,7 @@ static int read_event(void *field, const struct option_kind *kind, const char *t
 /* Uses the nodes' parser, but names the option in errors. */
 static int read_network(void *field, const struct option_kind *kind, const char *text, struct error *error)
 {
-    if (fault_settings_set(field, kind->setting, text_of(text), NULL) != 0) {
+    if (fault_settings_set(field, kind->setting, text_of(text), nullptr) != 0) {
         return error_set_because(error, ERROR_CONFIG, fault_setting_allows(kind->setting),
                                  "--%s is \"%.60s\"", kind->name, text);
     }
@@ -146,7 +144,7 @@ static int read_killed(void *field, const struct option_kind *kind, const char *
     const char **names = field;
     size_t count = 0;
 
-    while (names[count] != NULL) {
+    while (names[count] != nullptr) {
         count++;
     }
     if (count == KILLED_MAX || text[0] == '\0') {
@@ -161,7 +159,7 @@ static int read_expected(void *field, const struct option_kind *kind, const char
 {
     bool *expected = field;
 
-    for (const char *name = text; name != NULL;) {
+    for (const char *name = text; name != nullptr;) {
         const char *comma = strchr(name, ',');
         struct text wanted = text_trim((struct text){name, strcspn(name, ",")});
         enum guarantee guarantee = guarantee_find(wanted);
@@ -172,14 +170,13 @@ static int read_expected(void *field, const struct option_kind *kind, const char
                              kind->name, text_precision(wanted, 60), wanted.bytes);
         }
         expected[guarantee] = true;
-        name = comma != NULL ? comma + 1 : NULL;
+        name = comma != nullptr ? comma + 1 : nullptr;
     }
     return 0;
 }
 
-static int read_write(void *field, const struct option_kind *kind, const char *text, struct error *error)
+static int read_write(void *field, const struct option_kind *, const char *text, struct error *error)
 {
-    (void)kind;
     return short_set_write(field, text_of(text), error);
 }
 
@@ -214,7 +211,7 @@ static const struct option_kind kinds[] = {
     {"write", "INCR", "run", FOR_ALL, N_("with --short: type this command of your own in place of SET"),
      read_write, FIELD(run)},
     {"wait", "", "run play demo", FOR_BROKER,
-     N_("parts 2 to 4: a node answers after it has applied the command"), NULL, FIELD(run.wait)},
+     N_("parts 2 to 4: a node answers after it has applied the command"), nullptr, FIELD(run.wait)},
     {"in-flight", "N", "run demo", FOR_CLIENTS, N_("outstanding requests per client (1; at full speed 32)"),
      read_number, FIELD(run.in_flight), 1, 1000},
     {"timeout", "5s", "run demo", FOR_CLIENTS,
@@ -233,7 +230,7 @@ static const struct option_kind kinds[] = {
     {"race", "", "run", FOR_ORDER_C,
      N_("parts 1 to 4: first hold some writes, cause a stale read, and let two nodes get them in opposite "
         "orders"),
-     NULL, FIELD(run.races)},
+     nullptr, FIELD(run.races)},
     {"seed", "N", "run play demo", FOR_ALL, N_("the same seed repeats commands and faults (42)"),
      read_network, FIELD(run.network), .setting = "NET_SEED"},
     {"kill", "M@5s", "run demo", FOR_ALL,
@@ -251,7 +248,7 @@ static const struct option_kind kinds[] = {
     {"brokers", "N", "run demo", FOR_BROKER, N_("parts 2 to 4: RabbitMQ nodes, broker1 to brokerN (1)"),
      read_number, FIELD(run.brokers), 1, RUN_BROKERS_MAX},
     {"short", "", "run play demo", FOR_ALL,
-     N_("compile and run the part's short.c, and not its full program"), NULL, FIELD(run.is_short)},
+     N_("compile and run the part's short.c, and not its full program"), nullptr, FIELD(run.is_short)},
     {"rule", "FILE", "play", FOR_ALL, N_("a copy of short.c"), read_text, FIELD(run.rule)},
     {"rule", "FILE", "demo", FOR_ALL, N_("a copy of short.c, for the first PART"), read_text,
      FIELD(run.rule)},
@@ -263,11 +260,11 @@ static const struct option_kind kinds[] = {
     {"program", "COMMAND", "demo", FOR_ORDER_C, N_("a rule in any language, for the first PART"),
      read_program, FIELD(run)},
     {"again", "DIR", "run", FOR_ALL, N_("repeat the run in DIR"), read_text, FIELD(again)},
-    {"intro", "", "demo", FOR_ALL, N_("show two parts side by side while the table is measured"), NULL,
+    {"intro", "", "demo", FOR_ALL, N_("show two parts side by side while the table is measured"), nullptr,
      FIELD(has_intro)},
-    {"quick", "", "demo", FOR_ALL, N_("fewer runs of each kind"), NULL, FIELD(quick)},
-    {"allow-slow", "", "demo", FOR_ALL, N_("exit with 0 if only a slow machine has left cells unknown"), NULL,
-     FIELD(allows_slow)},
+    {"quick", "", "demo", FOR_ALL, N_("fewer runs of each kind"), nullptr, FIELD(quick)},
+    {"allow-slow", "", "demo", FOR_ALL, N_("exit with 0 if only a slow machine has left cells unknown"),
+     nullptr, FIELD(allows_slow)},
     {"seeds", "N", "demo", FOR_ALL, N_("runs of each part on a bad network (8; with --quick 2)"), read_number,
      FIELD(seeds), 1, 15},
     {"lines", "REGEX", "compare", FOR_ALL,
@@ -280,9 +277,9 @@ static const struct option_kind kinds[] = {
     {"expect", "NAMES", "run compare", FOR_ALL,
      N_("only these guarantees decide the exit status: delivery,fifo"), read_expected, FIELD(expected)},
     {"all", "", "run compare", FOR_ALL,
-     N_("print every counterexample and table; a terminal otherwise gets one screen"), NULL,
+     N_("print every counterexample and table; a terminal otherwise gets one screen"), nullptr,
      FIELD(prints_all)},
-    {"json", "", "run demo compare", FOR_ALL, N_("print one JSON object, for scripts"), NULL, FIELD(json)},
+    {"json", "", "run demo compare", FOR_ALL, N_("print one JSON object, for scripts"), nullptr, FIELD(json)},
     {"shiviz", "FILE", "run compare", FOR_ALL, N_("also write a log that ShiViz can draw"), read_text,
      FIELD(shiviz)},
     {"out", "DIR", "run play live demo", FOR_ALL,
@@ -298,7 +295,7 @@ static const struct option_kind kinds[] = {
      read_number, FIELD(port), 0, 65000},
     {"out", "DIR", "broker", FOR_ALL, N_("the folder for RabbitMQ's temporary files"), read_directory,
      FIELD(run)},
-    {"stop", "", "broker", FOR_ALL, N_("stop the RabbitMQ that the lab keeps between runs"), NULL,
+    {"stop", "", "broker", FOR_ALL, N_("stop the RabbitMQ that the lab keeps between runs"), nullptr,
      FIELD(stop)},
     {"host", "ADDRESS", "live", FOR_ALL,
      N_("listen at this address; 0.0.0.0 lets phones connect (LAB_LIVE_HOST, BIND_HOST, or 127.0.0.1)"),
@@ -308,15 +305,15 @@ static const struct option_kind kinds[] = {
     {"public-url", "URL", "live", FOR_ALL,
      N_("the page's address as phones reach it, behind Docker, WSL or a proxy (LAB_PUBLIC_URL)"), read_text,
      FIELD(public_url)},
-    {"play", "", "live", FOR_ALL, N_("play the scenes without a page, and print each step"), NULL,
+    {"play", "", "live", FOR_ALL, N_("play the scenes without a page, and print each step"), nullptr,
      FIELD(plays)},
     {"pause", "SECONDS", "live", FOR_ALL, N_("with --play: wait this long after each step, as a class does"),
      read_number, FIELD(pause_s), 0, 3600},
     {"save", "DIR", "live", FOR_ALL,
      N_("write each scene's page for the students here (beside the logs; with --play, no page)"), read_text,
      FIELD(save)},
-    {"check", "", "live", FOR_ALL, N_("only check the scene files"), NULL, FIELD(checks)},
-    {"unsafe", "", "live", FOR_ALL, N_("run a scene's code without a sandbox, and without asking"), NULL,
+    {"check", "", "live", FOR_ALL, N_("only check the scene files"), nullptr, FIELD(checks)},
+    {"unsafe", "", "live", FOR_ALL, N_("run a scene's code without a sandbox, and without asking"), nullptr,
      FIELD(is_unsafe)},
     {"patience", "SECONDS", "live", FOR_ALL,
      N_("wait this long for each line of a scene (10; with --play 60)"), read_number, FIELD(action_timeout_s),
@@ -326,7 +323,7 @@ static const struct option_kind kinds[] = {
 #define KIND_COUNT COUNT_OF(kinds)
 #define FIRST_KIND 256 /* getopt_long returns this plus the row, which no letter can equal */
 
-_Static_assert(KIND_COUNT <= 64, "lab_options.given has one bit for each option");
+static_assert(KIND_COUNT <= 64, "lab_options.given has one bit for each option");
 
 static bool is_command(const struct lab_options *options, const char *names)
 {
@@ -398,7 +395,7 @@ bool lab_options_has(const struct lab_options *options, const char *name)
 /* True if an argument is --name or --name=value. */
 static bool is_spelled_out(const char *name, char **argv)
 {
-    for (; *argv != NULL; argv++) {
+    for (; *argv != nullptr; argv++) {
         struct text rest = text_of(*argv);
         if (text_skip(&rest, "--") && text_is(text_take(&rest, '='), name)) {
             return true;
@@ -414,7 +411,7 @@ static void list_options(const struct lab_options *options, struct option *list)
     for (size_t i = 0; i < KIND_COUNT; i++) {
         if (is_command(options, kinds[i].commands)) {
             *list++ = (struct option){.name = kinds[i].name,
-                                      .has_arg = kinds[i].read != NULL ? required_argument : no_argument,
+                                      .has_arg = kinds[i].read != nullptr ? required_argument : no_argument,
                                       .val = FIRST_KIND + (int)i};
         }
     }
@@ -423,18 +420,18 @@ static void list_options(const struct lab_options *options, struct option *list)
             *list++ = (struct option){.name = kinds[i].name, .has_arg = optional_argument, .val = '?'};
         }
     }
-    *list = (struct option){"help", no_argument, NULL, 'h'};
+    *list = (struct option){"help", no_argument, nullptr, 'h'};
 }
 
 /* Leaves optind at the first argument that is not an option. */
 static int read_options(struct lab_options *options, int argc, char **argv, struct error *error)
 {
-    struct option long_options[KIND_COUNT + 2] = {0};
+    struct option long_options[KIND_COUNT + 2] = {};
     int found;
 
     list_options(options, long_options);
     opterr = 0; /* this function reports errors, in the user's language */
-    while ((found = getopt_long(argc, argv, "h", long_options, NULL)) != -1) {
+    while ((found = getopt_long(argc, argv, "h", long_options, nullptr)) != -1) {
         if (found == 'h') {
             options->help = true;
             return 0;
@@ -447,7 +444,7 @@ static int read_options(struct lab_options *options, int argc, char **argv, stru
         const struct option_kind *kind = &kinds[found - FIRST_KIND];
         void *field = (char *)options + kind->offset;
         options->given |= UINT64_C(1) << (found - FIRST_KIND);
-        if (kind->read == NULL) {
+        if (kind->read == nullptr) {
             *(bool *)field = true;
         } else if (kind->read(field, kind, optarg, error) != 0) {
             return error->code;
@@ -514,8 +511,8 @@ bool lab_options_warn_of_program(const struct lab_options *options, const char *
 {
     const struct run_options *run = &options->run;
     const struct part_plan *plan = part_plan_find(part);
-    bool names_rule = run->rule != NULL || run->program_count > 0 || options->has_rule_files;
-    bool takes_short = options->again == NULL && check_short(options, plan, &(struct error){0}) == 0;
+    bool names_rule = run->rule != nullptr || run->program_count > 0 || options->has_rule_files;
+    bool takes_short = options->again == nullptr && check_short(options, plan, &(struct error){}) == 0;
 
     for (int i = 0; is_command(options, "demo") && i < MAX(options->file_count, 1); i++) {
         takes_short &= is_demo_of_parts(options) && part_plan_find(options->files[i])->applies == MEMBER_NODE;
@@ -532,7 +529,7 @@ static void warn_if_ignored(const struct lab_options *options, const struct opti
     const struct run_options *run = &options->run;
     const char *name = kind->name;
 
-    if (run->is_short && options->again == NULL &&
+    if (run->is_short && options->again == nullptr &&
         is_short_option(options, part_plan_find(run->part), name)) {
         return;
     }
@@ -549,11 +546,11 @@ static void warn_if_ignored(const struct lab_options *options, const struct opti
                 name, run->part);
     } else if (strcmp(name, "intro") == 0 && options->json) {
         fprintf(stderr, _("lab: --%s has no effect with %s\n"), name, "--json");
-    } else if (options->again != NULL &&
+    } else if (options->again != nullptr &&
                !text_is_one_of(text_of(name),
                                "again out short rule program all json shiviz expect restart-after")) {
         fprintf(stderr, _("lab: --%s has no effect with %s\n"), name, "--again");
-    } else if (strcmp(name, "brokers") == 0 && config_text("AMQP_URL", NULL) != NULL) {
+    } else if (strcmp(name, "brokers") == 0 && config_text("AMQP_URL", nullptr) != nullptr) {
         fprintf(stderr, _("lab: --%s has no effect with %s\n"), name, "AMQP_URL");
     } else if (strcmp(name, "restart-after") == 0 && !schedule_has(&run->schedule, SCHEDULE_KILL)) {
         fprintf(stderr, _("lab: --%s has no effect without %s\n"), name, "--kill");
@@ -606,13 +603,13 @@ static void use_pace_of_part(struct lab_options *options, const struct part_plan
 /* A saved run has its own pace and timeout. */
 static void adapt_to_faults(struct lab_options *options)
 {
-    if (options->again == NULL && !lab_options_has(options, "ops") && !lab_options_has(options, "rate")) {
+    if (options->again == nullptr && !lab_options_has(options, "ops") && !lab_options_has(options, "rate")) {
         fault_defaults_set_pace(&options->run);
     }
-    if (config_text("HEARTBEAT_TIMEOUT_MS", NULL) != NULL ||
-        config_text("REPLICATION_TIMEOUT_MS", NULL) != NULL) {
+    if (config_text("HEARTBEAT_TIMEOUT_MS", nullptr) != nullptr ||
+        config_text("REPLICATION_TIMEOUT_MS", nullptr) != nullptr) {
         options->run.chat_timeout_ms = 0;
-    } else if (options->again == NULL) {
+    } else if (options->again == nullptr) {
         fault_defaults_set_chat_timeout(&options->run);
     }
 }
@@ -624,7 +621,8 @@ static int check_programs(const struct run_options *run, const struct part_plan 
             return ERROR_CONFIG;
         }
     }
-    if (run->rule != NULL && !run->is_short && (run->program_count > 0 || !is_in_scope(FOR_ORDER_C, plan))) {
+    if (run->rule != nullptr && !run->is_short &&
+        (run->program_count > 0 || !is_in_scope(FOR_ORDER_C, plan))) {
         return error_set(error, ERROR_CONFIG,
                          "--rule is for parte1 to parte4, and cannot be combined with --program");
     }
@@ -639,9 +637,9 @@ static int complete_run(struct lab_options *options, const char *part, struct er
 {
     struct run_options *run = &options->run;
     const struct part_plan *plan = part_plan_find(part);
-    bool own_broker = plan != NULL && plan->has_broker && config_text("AMQP_URL", NULL) == NULL;
+    bool own_broker = plan != nullptr && plan->has_broker && config_text("AMQP_URL", nullptr) == nullptr;
 
-    if (plan == NULL) {
+    if (plan == nullptr) {
         return error_set(error, ERROR_CONFIG, "\"%.60s\" is not a part; choose one of %s", part,
                          part_plan_names());
     }
@@ -660,10 +658,10 @@ static int complete_run(struct lab_options *options, const char *part, struct er
     if (run->is_short) {
         run->reads = 0; /* a short node answers a GET at once, and does not log it */
     }
-    if (options->again == NULL && plan->pace.operations > 0) {
+    if (options->again == nullptr && plan->pace.operations > 0) {
         use_pace_of_part(options, plan);
     }
-    if (options->again == NULL && !lab_options_has(options, "timeout")) {
+    if (options->again == nullptr && !lab_options_has(options, "timeout")) {
         run->timeout_ms = (uint32_t)MAX(run->timeout_ms, RUN_ATTEMPTS * run_attempt_ms(run));
     }
     if (plan->users == USERS_TYPE && run->writers > run->members[MEMBER_NODE]) {
@@ -712,9 +710,9 @@ static int complete_again(struct lab_options *options, int count, struct error *
     run->program_count = given.program_count;
     run->rule = given.rule;
     /* A run from before 2.0.0 names no quorum, and the default was then none. */
-    run->quorum = config_text("QUORUM", run->quorum != NULL ? run->quorum : "none");
+    run->quorum = config_text("QUORUM", run->quorum != nullptr ? run->quorum : "none");
     run->showed_own_rule = false; /* the user may have undone the edit */
-    if (run->had_programs && run->program_count == 0 && run->rule == NULL) {
+    if (run->had_programs && run->program_count == 0 && run->rule == nullptr) {
         return error_set(error, ERROR_CONFIG, "that run had --rule or --program, which must be given again");
     }
     return complete_run(options, run->part, error);
@@ -726,7 +724,7 @@ static int check_demo_of_chat(const struct lab_options *options, struct error *e
 {
     for (int i = 0; i < options->file_count; i++) {
         struct run_options run = run_options_default(options->files[i]);
-        if (part_plan_find(run.part) == NULL || !run_can_stage(&run, EXPERIMENT_PARTITION)) {
+        if (part_plan_find(run.part) == nullptr || !run_can_stage(&run, EXPERIMENT_PARTITION)) {
             return error_set(error, ERROR_CONFIG,
                              "the chat's demo needs an election across a partition, which \"%.60s\" does not "
                              "have: try lab demo parte5 paxos",
@@ -744,7 +742,7 @@ static int check_parts_of_demo(struct lab_options *options, struct error *error)
 {
     for (int i = 0; i < options->file_count; i++) {
         const struct part_plan *plan = part_plan_find(options->files[i]);
-        if (plan == NULL) {
+        if (plan == nullptr) {
             return error_set(error, ERROR_CONFIG,
                              "lab demo cannot show \"%.60s\": choose from parte1 to parte5, and paxos, or "
                              "give a file that ends in .c, .py or .java",
@@ -789,17 +787,17 @@ static int survey_demo(struct lab_options *options, struct error *error)
 
     for (int i = 0; i < options->file_count; i++) {
         const struct part_plan *plan = part_plan_find(options->files[i]);
-        if (plan != NULL && part_is_paxos(plan) && is_large) {
+        if (plan != nullptr && part_is_paxos(plan) && is_large) {
             return error_set(error, ERROR_CONFIG, "--nodes must be at most %d for paxos", MEMBERS_MAX);
         }
         options->has_rule_files |= rule_source_language(options->files[i]) != RULE_IN_NO_LANGUAGE;
     }
     if (options->run.is_short && !is_demo_of_parts(options) &&
-        (!options->has_intro || options->run.rule != NULL)) {
+        (!options->has_intro || options->run.rule != nullptr)) {
         return error_set(error, ERROR_CONFIG,
                          "--short needs one or two parts, as in lab demo parte2 parte3 --short");
     }
-    if ((options->run.rule != NULL && !options->run.is_short) ||
+    if ((options->run.rule != nullptr && !options->run.is_short) ||
         (options->has_rule_files && options->run.program_count > 0)) {
         return error_set(error, ERROR_CONFIG, "give each rule as an argument, as in lab demo rule.py parte3");
     }
@@ -812,15 +810,16 @@ static int read_arguments(struct lab_options *options, struct error *error)
     int count = options->file_count;
     const char *rule = options->run.rule;
 
-    if (rule != NULL && is_command(options, "demo") && access(rule, R_OK) != 0) {
+    if (rule != nullptr && is_command(options, "demo") && access(rule, R_OK) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", rule);
     }
-    options->run.is_short |= rule != NULL && (is_command(options, "play") || short_source_is(rule));
+    options->run.is_short |= rule != nullptr && (is_command(options, "play") || short_source_is(rule));
     if (count > 0 && is_command(options, "broker")) {
         return error_set(error, ERROR_CONFIG, "lab %s does not accept \"%.60s\"", options->command,
                          options->files[0]);
     }
-    if (count == 0 && is_command(options, "compare") && config_text(GROUP_FOLDER_VARIABLE, NULL) == NULL) {
+    if (count == 0 && is_command(options, "compare") &&
+        config_text(GROUP_FOLDER_VARIABLE, nullptr) == nullptr) {
         return error_set(error, ERROR_CONFIG,
                          "lab compare needs logs: files, folders, patterns, or - for standard input");
     }
@@ -828,7 +827,7 @@ static int read_arguments(struct lab_options *options, struct error *error)
         return error_set(error, ERROR_CONFIG,
                          "lab report needs the logs of runs: a folder for each, or a file");
     }
-    if (options->again != NULL) {
+    if (options->again != nullptr) {
         return complete_again(options, count, error);
     }
     if (is_command(options, "run play")) {
@@ -853,7 +852,7 @@ static int read_arguments(struct lab_options *options, struct error *error)
 /* The default folder is named "parte3" for a run, and otherwise "play", "demo" or "demo-parte2-parte3". */
 static int choose_directory(struct lab_options *options, struct error *error)
 {
-    struct buffer name = {0};
+    struct buffer name = {};
 
     buffer_add_string(&name, is_command(options, "run") ? options->run.part : options->command);
     for (int i = 0; is_demo_of_parts(options) && i < options->file_count; i++) {

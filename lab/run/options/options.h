@@ -20,9 +20,9 @@ struct lab_options {
     const char *command;
     char **argv; /* the whole command line, from the command's name on */
     bool help, json, colour, prints_all;
-    const char *shiviz, *lines, *again; /* NULL if not given */
+    const char *shiviz, *lines, *again; /* nullptr if not given */
     bool expected[GUARANTEE_COUNT];     /* --expect */
-    const char *killed[KILLED_MAX + 1]; /* ends with NULL */
+    const char *killed[KILLED_MAX + 1]; /* ends with nullptr */
     struct run_options run;
     struct demo_sizes sizes;
     unsigned seeds; /* 0: the default */

@@ -32,57 +32,57 @@ static bool is_newer(const char *path, const char *other_path)
 
 /* ---- a program that is older than its sources ---- */
 
-/* Returns the first source that is newer than `product`, or NULL. `list` is the content of the compiler's
+/* Returns the first source that is newer than `product`, or nullptr. `list` is the content of the compiler's
  * dependency file at `path`: "build/obj/x.o: x.c x.h …". */
 static const char *find_newer_source(const char *path, char *list, const char *product)
 {
     static const char separators[] = " :\\\n";
-    char *rest = NULL;
+    char *rest = nullptr;
 
     /* The names in the list are relative to the top of the sources. `path` is that folder followed by the
      * object's name, with "d" in place of its final "o". */
     const char *object_name = strtok_r(list, separators, &rest);
-    if (object_name == NULL || strlen(object_name) > strlen(path)) {
-        return NULL;
+    if (object_name == nullptr || strlen(object_name) > strlen(path)) {
+        return nullptr;
     }
     int top_length = (int)(strlen(path) - strlen(object_name));
 
-    const char *c_file = strtok_r(NULL, separators, &rest);
-    for (const char *name = c_file; name != NULL; name = strtok_r(NULL, separators, &rest)) {
+    const char *c_file = strtok_r(nullptr, separators, &rest);
+    for (const char *name = c_file; name != nullptr; name = strtok_r(nullptr, separators, &rest)) {
         const char *source = PATH_OF("%.*s%s", top_length, path, name);
         if (name == c_file && access(source, F_OK) != 0) {
-            return NULL; /* the source was deleted, so the object is unused */
+            return nullptr; /* the source was deleted, so the object is unused */
         }
         /* A failed compilation removes the object. */
         if (is_newer(source, product) || (access(product, F_OK) != 0 && is_newer(source, path))) {
             return name;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Checks the dependency files in these folders of build/obj. Their sources must be older than `program`, or,
- * if that is NULL, than their own object. `target` is the goal of make that renews them. */
+ * if that is nullptr, than their own object. `target` is the goal of make that renews them. */
 static bool warn_of_sources(const char *folders, const char *program, const char *target)
 {
-    const char *source = NULL;
-    struct buffer list = {0};
-    glob_t found = {0};
+    const char *source = nullptr;
+    struct buffer list = {};
+    glob_t found = {};
 
-    (void)glob(PATH_OF("%s/*.d", folders), GLOB_BRACE, NULL, &found);
-    for (size_t i = 0; source == NULL && i < found.gl_pathc; i++) {
+    (void)glob(PATH_OF("%s/*.d", folders), GLOB_BRACE, nullptr, &found);
+    for (size_t i = 0; source == nullptr && i < found.gl_pathc; i++) {
         const char *path = found.gl_pathv[i];
         const char *object = PATH_OF("%.*so", (int)strlen(path) - 1, path);
         if (strcmp(basename(path), "short.d") != 0 && file_read(path, LIST_MAX, &list) == 0) {
-            source = find_newer_source(path, buffer_string(&list), program != NULL ? program : object);
+            source = find_newer_source(path, buffer_string(&list), program != nullptr ? program : object);
         }
     }
-    if (source != NULL) {
+    if (source != nullptr) {
         fprintf(stderr, _("lab: the program is older than %s. To renew it: make %s\n"), source, target);
     }
     globfree(&found);
     buffer_free(&list);
-    return source != NULL;
+    return source != nullptr;
 }
 
 /* Compares the sources of the part's folder with its program. Those of common/ are compared with their
@@ -95,7 +95,7 @@ static bool warn_of_old_program(const struct part_plan *plan, const char *build)
                            PATH_OF("%s/%s", build, name), name) ||
            warn_of_sources(
                PATH_OF("%s/obj/common{,/base,/json,/log,/loop,/net,/net/*,/replica,/system,/term}", build),
-               NULL, "parts");
+               nullptr, "parts");
 }
 
 /* ---- an edit of short.c ---- */
@@ -113,7 +113,7 @@ static bool has_edited_short_program(const struct part_plan *plan)
  * argv. */
 static void add_command_line(struct buffer *command)
 {
-    struct buffer words = {0};
+    struct buffer words = {};
 
     file_read("/proc/self/cmdline", LIST_MAX, &words);
     struct text rest = buffer_text(&words);
@@ -128,7 +128,7 @@ static void add_command_line(struct buffer *command)
 
 static void warn_of_short_program(const struct program_use *use)
 {
-    struct buffer command = {0};
+    struct buffer command = {};
 
     if (use->takes_short) {
         add_command_line(&command);
@@ -147,7 +147,7 @@ bool program_notice_print(const struct program_use *use)
 {
     char build[PATH_MAX];
 
-    if (run_program_folder(build, sizeof build, NULL) != 0) {
+    if (run_program_folder(build, sizeof build, nullptr) != 0) {
         return false;
     }
     fflush(stdout);

@@ -100,8 +100,8 @@ static struct publications find_publications(const struct part_plan *plan, const
                                              const char *key)
 {
     struct publications found = {.first_seq = LOG_RECORD_NO_NUMBER, .second_seq = LOG_RECORD_NO_NUMBER};
-    struct names publishers = {0};
-    const struct event *previous = NULL;
+    struct names publishers = {};
+    const struct event *previous = nullptr;
     bool has_two_writes = false;
 
     for (size_t i = 0; i < history->event_count; i++) {
@@ -110,7 +110,7 @@ static struct publications find_publications(const struct part_plan *plan, const
             continue;
         }
         names_number(&publishers, history_process_name(history, line->process));
-        if (previous != NULL && previous->command != line->command) {
+        if (previous != nullptr && previous->command != line->command) {
             has_two_writes = true;
             found.first_seq = previous->seq;
             found.second_seq = line->seq;
@@ -174,7 +174,7 @@ void captions_add_cause(struct buffer *out, const struct part_plan *plan, const 
 
     describe_cause(out, plan, history, key, replica);
     char *newline = strchr(buffer_string(out) + start, '\n');
-    if (newline != NULL) {
+    if (newline != nullptr) {
         *newline = separator;
     }
 }

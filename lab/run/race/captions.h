@@ -20,7 +20,7 @@ enum finding {
 struct captions {
     const char *heading;           /* of the third write; it gets that write, and a replica's name */
     const char *success, *failure; /* they get that name, and fit half a screen */
-    const char *reason;            /* for the failure, if the screen has room; or NULL */
+    const char *reason;            /* for the failure, if the screen has room; or nullptr */
     const char *gain, *loss;       /* of the second of two parts, if only one of them succeeds */
     enum finding failing;          /* the finding that `failure` describes */
 };

@@ -118,7 +118,7 @@ void held_list_release_others(struct held_list *list, const char *receiver, cons
     for (struct held_item *item = list->items; item < list->items + list->count; item++) {
         bool has_room = list->orders.length < FAULTS_PARTITION_MAX / 2 || held_list_is_done(list);
         bool is_waiting = strcmp(item->receiver, receiver) == 0 && !item->is_ordered;
-        if (has_room && is_waiting && (value == NULL || !is_behind(list, item, value))) {
+        if (has_room && is_waiting && (value == nullptr || !is_behind(list, item, value))) {
             add_order(list, item);
         }
     }
@@ -141,7 +141,7 @@ static struct text string_of(const cJSON *object, const char *name)
 {
     const char *string = cJSON_GetStringValue(cJSON_GetObjectItem(object, name));
 
-    return text_of(string != NULL ? string : "");
+    return text_of(string != nullptr ? string : "");
 }
 
 /* Reads the first command in an acceptor's message to a learner (paxos/wire/message_json.h). */

@@ -39,7 +39,7 @@ void held_list_overtake_once(struct held_list *list, const char *receiver, const
                              const char *value);
 
 /* Releases the messages for `receiver`, except the writes of `value` and what follows them from the same
- * sender. `value` may be NULL. If NET_NEXT has no room for all, call it again after held_list_is_done. */
+ * sender. `value` may be nullptr. If NET_NEXT has no room for all, call it again after held_list_is_done. */
 void held_list_release_others(struct held_list *list, const char *receiver, const char *value);
 
 /* True if the members have followed all orders. */

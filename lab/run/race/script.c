@@ -12,7 +12,7 @@ static void start_write(struct race *race, enum race_write write)
 /* Lets a write reach a replica, unless that is the leader, which has it already. */
 static bool pass_write(struct race *race, const struct tracked_replica *replica, enum race_write write)
 {
-    bool is_leader = race->leader != NULL && strcmp(replica->name, race->leader) == 0;
+    bool is_leader = race->leader != nullptr && strcmp(replica->name, race->leader) == 0;
 
     return is_leader || race_pass_write(race, replica, race->tracker.sets[write]);
 }
@@ -49,7 +49,7 @@ bool script_race_with_holds(struct race *race)
     const struct race_set *sets = race->tracker.sets;
     struct faults_file holding = race_holding;
 
-    if (race->plan->write_kind != NULL) {
+    if (race->plan->write_kind != nullptr) {
         holding.hold = race->plan->write_kind;
     }
     if (!race_change_network(race, holding)) {
@@ -130,7 +130,7 @@ static bool lose_held_message(struct race *race)
     }
     start_write(race, WRITE_THIRD);
     if (race->is_indirect) {
-        race_let_flow(race, last, third.value, NULL);
+        race_let_flow(race, last, third.value, nullptr);
     }
     for (const struct tracked_replica *replica = race->tracker.replicas; !race->is_indirect && replica < last;
          replica++) {

@@ -86,7 +86,7 @@ bool race_turn(struct race *race)
 /* True if the awaited message or answer may depend on other messages that the lab holds. */
 static bool may_be_blocked(const struct race *race)
 {
-    return race->is_indirect && race->network.hold != NULL && race->network.hold[0] != '\0';
+    return race->is_indirect && race->network.hold != nullptr && race->network.hold[0] != '\0';
 }
 
 bool race_await_answers(struct race *race)
@@ -189,5 +189,5 @@ void race_swap_writes(struct race *race, const struct tracked_replica *there, co
                       const char *second)
 {
     race_let_flow(race, there, first, second);
-    race_let_flow(race, there, first, NULL);
+    race_let_flow(race, there, first, nullptr);
 }

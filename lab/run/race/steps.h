@@ -43,7 +43,7 @@ struct race {
     const struct race_group *group;
     const struct part_plan *plan;
     struct tracker tracker;
-    const char *leader; /* the replica that sends all writes, and so receives none; or NULL */
+    const char *leader; /* the replica that sends all writes, and so receives none; or nullptr */
     unsigned copies;    /* of a write that a replica receives: a learner gets one from each acceptor */
     bool has_own_rule;  /* the nodes may run any algorithm; their logs can also show that */
     bool hides_logs;    /* no terminal shows the members' lines */
@@ -67,7 +67,7 @@ struct race {
     struct race_member {
         const char *name;
         bool is_unaware; /* it has not logged the latest settings of the network */
-    } * members;         /* owned */
+    } *members;          /* owned */
     size_t member_count, member_capacity;
     struct held_list held;
     struct stopwatch stopwatch;
@@ -113,7 +113,7 @@ bool race_await_held(struct race *race, const struct tracked_replica *replica, s
 bool race_pass_write(struct race *race, const struct tracked_replica *replica, struct race_set set);
 
 /* Releases messages until none is left, apart from one write at each replica. That is the write of the value
- * `late_there` at the replica `there`, and that of `late_elsewhere` at the others. Either may be NULL. */
+ * `late_there` at the replica `there`, and that of `late_elsewhere` at the others. Either may be nullptr. */
 void race_let_flow(struct race *race, const struct tracked_replica *there, const char *late_there,
                    const char *late_elsewhere);
 

@@ -33,14 +33,14 @@ static struct tracked_replica *find_replica(struct tracker *tracker, const struc
     struct text node = json_object_text(line, "node");
 
     if (tracker->is_shared) {
-        return text_skip(&node, "server") ? &tracker->replicas[0] : NULL;
+        return text_skip(&node, "server") ? &tracker->replicas[0] : nullptr;
     }
     for (size_t i = 0; i < tracker->replica_count; i++) {
         if (text_is(node, tracker->replicas[i].name)) {
             return &tracker->replicas[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void apply(struct tracked_replica *replica, unsigned write)
@@ -89,7 +89,7 @@ void tracker_add(struct tracker *tracker, const struct json_object *line)
         text_is(json_object_text(line, "key"), tracker->sets[WRITE_FIRST].key)) {
         tracker->answers++;
     }
-    if (replica == NULL) {
+    if (replica == nullptr) {
         return;
     }
     replica->steps += text_is_one_of(event, "receive hold deliver");
@@ -145,7 +145,7 @@ const char *tracker_winner(const struct tracker *tracker, const struct tracked_r
             return tracker->sets[replica->order[i - 1]].value;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool tracker_has_diverged(const struct tracker *tracker)

@@ -48,7 +48,7 @@ bool tracker_has_arrived(const struct tracker *tracker, enum race_write write);
 /* True if each replica has applied or discarded each write that was sent. */
 bool tracker_is_final(const struct tracker *tracker);
 
-/* The value of the racing write that a replica applied last, or NULL. */
+/* The value of the racing write that a replica applied last, or nullptr. */
 const char *tracker_winner(const struct tracker *tracker, const struct tracked_replica *replica);
 
 /* True if all replicas have applied both racing writes, and end with different values. */

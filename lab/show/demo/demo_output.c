@@ -50,7 +50,7 @@ void demo_print_json(const struct demo *demo, enum demo_outcome outcome, const c
     cJSON_AddStringToObject(result, "outcome", outcomes[outcome]);
     document_add_unsigned(result, "seed", demo->options->run.network.seed);
     document_add_text(result, "directory", text_of(demo->options->run.directory));
-    if (report != NULL) {
+    if (report != nullptr) {
         document_add_text(result, "report", text_of(report));
     } else {
         cJSON_AddNullToObject(result, "report");
@@ -83,7 +83,7 @@ static bool is_unexpected(const struct matrix_row *row, enum promise promise)
 
 static bool is_unknown(const struct matrix_row *row, enum promise promise)
 {
-    return row->file == NULL && demo_judge_cell(row, promise) == DEMO_CANNOT_TELL;
+    return row->file == nullptr && demo_judge_cell(row, promise) == DEMO_CANNOT_TELL;
 }
 
 static bool is_lucky(const struct matrix_row *row, enum promise promise)
@@ -102,7 +102,7 @@ static void add_cells(struct buffer *out, const struct matrix *matrix,
                       bool (*is_selected)(const struct matrix_row *, enum promise), unsigned named_max)
 {
     for (const struct matrix_row *row = matrix->rows; row < matrix->rows + matrix->row_count; row++) {
-        struct buffer titles = {0};
+        struct buffer titles = {};
         unsigned count = 0;
         for (enum promise p = 0; p < PROMISE_COUNT; p++) {
             if (is_selected(row, p)) {
@@ -122,8 +122,8 @@ static void add_cells(struct buffer *out, const struct matrix *matrix,
  * held. */
 static void add_missing_violations(struct buffer *out, const struct matrix *matrix)
 {
-    struct buffer unmeasured = {0};
-    struct buffer lucky = {0};
+    struct buffer unmeasured = {};
+    struct buffer lucky = {};
 
     add_cells(&unmeasured, matrix, is_unmeasured_violation, NAMED_CELLS_MAX);
     add_cells(&lucky, matrix, is_lucky, PROMISE_COUNT);
@@ -155,9 +155,9 @@ static bool has_heartbeats(const struct matrix *matrix)
 static void print_conclusion(const struct demo *demo, const struct page *page, enum demo_outcome outcome)
 {
     struct machine_load load = machine_load();
-    struct buffer cells = {0};
-    struct buffer missing = {0};
-    struct buffer words = {0};
+    struct buffer cells = {};
+    struct buffer missing = {};
+    struct buffer words = {};
 
     add_cells(&cells, &demo->matrix, outcome == DEMO_CANNOT_TELL ? is_unknown : is_unexpected,
               NAMED_CELLS_MAX);
@@ -248,17 +248,17 @@ static void print_surprises(const struct page *page, const struct matrix *matrix
 /* Suggests the search for the first rule that has failed, or else for the first rule. */
 static void print_search(const struct matrix *matrix)
 {
-    const struct matrix_row *chosen = NULL;
-    struct buffer file = {0};
+    const struct matrix_row *chosen = nullptr;
+    struct buffer file = {};
 
     for (const struct matrix_row *row = matrix->rows; row < matrix->rows + matrix->row_count; row++) {
         bool is_better =
-            chosen == NULL || (chosen->failure.code == ERROR_NONE && row->failure.code != ERROR_NONE);
-        if (row->file != NULL && is_better) {
+            chosen == nullptr || (chosen->failure.code == ERROR_NONE && row->failure.code != ERROR_NONE);
+        if (row->file != nullptr && is_better) {
             chosen = row;
         }
     }
-    if (chosen != NULL) {
+    if (chosen != nullptr) {
         argument_quote(chosen->file, &file);
         printf(_("Next:                %s try %s --rule %s\n"), program_command(), chosen->part,
                buffer_string(&file));
@@ -328,11 +328,11 @@ static void draw_screen(const struct demo *demo)
     size_t rows = terminal_size(STDOUT_FILENO).rows;
     size_t room = (rows > 1 ? rows : ROWS_UNKNOWN) - 1;
     struct page page = page_of(demo);
-    char *bytes = NULL;
+    char *bytes = nullptr;
     size_t length = 0;
 
     page.out = open_memstream(&bytes, &length);
-    if (page.out == NULL) {
+    if (page.out == nullptr) {
         return;
     }
     print_head(demo, &page);
@@ -342,7 +342,7 @@ static void draw_screen(const struct demo *demo)
 
     struct text rest = {bytes, length};
     fputs(WRAP_OFF HOME, stdout);
-    for (; room > 0 && rest.length > 0 && memchr(rest.bytes, '\n', rest.length) != NULL; room--) {
+    for (; room > 0 && rest.length > 0 && memchr(rest.bytes, '\n', rest.length) != nullptr; room--) {
         struct text line = text_take(&rest, '\n');
         printf("%.*s" NEXT_LINE, (int)line.length, line.bytes);
     }
@@ -362,9 +362,8 @@ void demo_draw(struct demo *demo)
     }
 }
 
-static void on_resize(uv_signal_t *handle, int number)
+static void on_resize(uv_signal_t *handle, int)
 {
-    (void)number;
     demo_draw(container_of(handle, struct demo, resized));
 }
 
@@ -384,7 +383,7 @@ void demo_close_screen(struct demo *demo)
 {
     if (demo->has_screen) {
         demo->has_screen = false;
-        uv_close((uv_handle_t *)&demo->resized, NULL);
+        uv_close((uv_handle_t *)&demo->resized, nullptr);
         fputs(LEAVE, stdout);
         fflush(stdout);
     }

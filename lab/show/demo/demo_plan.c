@@ -111,7 +111,7 @@ static void add_failover_tests(struct demo *demo, struct demo_run run, enum prom
     const struct part_plan *plan = part_plan_find(options->part);
     const char *targets = promise == PROMISE_NODE ? plan->failover_node : plan->failover_coordinator;
 
-    if (targets == NULL || demo->matrix.rows[run.row].cells[promise].outcome == CELL_NOT_APPLICABLE) {
+    if (targets == nullptr || demo->matrix.rows[run.row].cells[promise].outcome == CELL_NOT_APPLICABLE) {
         return;
     }
     run.failover = promise;
@@ -191,7 +191,7 @@ void demo_plan_row(struct demo *demo, size_t row)
 {
     const struct part_plan *plan = part_plan_find(demo->matrix.rows[row].part);
     const struct demo_sizes *sizes = &demo->matrix.rows[row].sizes;
-    bool is_rule = demo->matrix.rows[row].file != NULL;
+    bool is_rule = demo->matrix.rows[row].file != nullptr;
     struct demo_run run = {.demo = demo, .options = demo->options->run, .row = row};
 
     run.options.part = plan->name;
@@ -275,7 +275,7 @@ static void add_side(struct demo *demo, const struct part_plan *plan)
     struct side *side = &demo->sides.items[demo->sides.count++];
     struct demo_run plain = {.demo = demo,
                              .options = run_options_default(plan->name),
-                             .row = row != NULL ? (size_t)(row - demo->matrix.rows) : MATRIX_ROWS_MAX};
+                             .row = row != nullptr ? (size_t)(row - demo->matrix.rows) : MATRIX_ROWS_MAX};
     bool is_partition = demo->sides.experiment == EXPERIMENT_PARTITION;
 
     if (side == &demo->sides.items[0]) {
@@ -333,7 +333,7 @@ enum demo_outcome demo_judge_cell(const struct matrix_row *row, enum promise pro
     enum cell_outcome outcome = row->cells[promise].outcome;
     bool breaks = (plan->must_break & 1U << promise) != 0;
 
-    if (row->file != NULL) {
+    if (row->file != nullptr) {
         return row->cells[PROMISE_DELIVERY].outcome == CELL_UNKNOWN ? DEMO_CANNOT_TELL : DEMO_AS_PROMISED;
     }
     if (!row->is_measured || (!breaks && !part_plan_keeps(plan, promise))) {
@@ -347,7 +347,7 @@ enum demo_outcome demo_judge_cell(const struct matrix_row *row, enum promise pro
 
 bool demo_misses_violation(const struct matrix_row *row, enum promise promise)
 {
-    bool is_in_table = row->file == NULL && part_plan_breaks(part_plan_find(row->part), promise, false);
+    bool is_in_table = row->file == nullptr && part_plan_breaks(part_plan_find(row->part), promise, false);
 
     return row->is_measured && is_in_table && row->cells[promise].outcome != CELL_VIOLATED &&
            demo_judge_cell(row, promise) == DEMO_AS_PROMISED;

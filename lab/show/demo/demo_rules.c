@@ -78,14 +78,14 @@ static int add_part(struct demo *demo, const char *name, struct error *error)
 {
     const struct part_plan *plan = part_plan_find(name);
 
-    if (plan == NULL || plan->title == NULL) {
+    if (plan == nullptr || plan->title == nullptr) {
         return error_set(error, ERROR_CONFIG,
                          "the table has no column for \"%.60s\": give parte1 to parte4, paxos, or a file "
                          "that ends in .c, .py or .java",
                          name);
     }
-    if (matrix_find_row(&demo->matrix, plan->name) == NULL) {
-        matrix_add_row(&demo->matrix, plan, NULL, demo->has_rabbitmq);
+    if (matrix_find_row(&demo->matrix, plan->name) == nullptr) {
+        matrix_add_row(&demo->matrix, plan, nullptr, demo->has_rabbitmq);
     }
     return 0;
 }
@@ -128,7 +128,7 @@ void demo_choose_rows(struct demo *demo)
     add_rows(demo, &demo->error);
     for (size_t row = 0; demo->error.code == ERROR_NONE && row < demo->matrix.row_count; row++) {
         demo->matrix.rows[row].sizes = demo->options->sizes;
-        if (demo->matrix.rows[row].file != NULL) {
+        if (demo->matrix.rows[row].file != nullptr) {
             build_rule(demo, row);
         }
     }

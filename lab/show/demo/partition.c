@@ -14,7 +14,7 @@ static const struct operation *find_request(const struct history *history, enum 
             return &history->operations[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static uint32_t find_healing(const struct history *history)
@@ -49,7 +49,7 @@ struct partition_result partition_judge(const struct report *report)
 
     for (enum partition_side side = 0; side < PARTITION_SIDES; side++) {
         const struct operation *request = find_request(history, side);
-        if (request == NULL || healing == HISTORY_NONE || !has_final_states) {
+        if (request == nullptr || healing == HISTORY_NONE || !has_final_states) {
             return (struct partition_result){.outcome = PARTITION_UNKNOWN};
         }
         struct write_fate *write = &result.writes[side];

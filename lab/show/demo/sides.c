@@ -24,7 +24,7 @@ static const struct difference *find_key(const struct history *history, const st
             return &keys[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 uint32_t side_final_value(const struct side *side, uint32_t replica)
@@ -34,10 +34,10 @@ uint32_t side_final_value(const struct side *side, uint32_t replica)
     const struct difference *x =
         find_key(history, judgement->differences, judgement->difference_count, EXPERIMENT_RACE_KEY);
 
-    if (x == NULL) {
+    if (x == nullptr) {
         x = find_key(history, judgement->agreements, judgement->agreement_count, EXPERIMENT_RACE_KEY);
     }
-    for (size_t r = 0; x != NULL && r < judgement->replica_count; r++) {
+    for (size_t r = 0; x != nullptr && r < judgement->replica_count; r++) {
         if (judgement->replicas[r] == replica) {
             return history_value_at(history, x->last_set[r]);
         }
@@ -100,15 +100,15 @@ static enum finding judge_stage(const struct side *side, enum side_stage stage)
         bool is_write = command_is_set(&history->commands[c]) && stage_of_command(history, c) == stage;
         if (is_write && !is_at_all_replicas(report, c)) {
             const struct operation *request = history_operation_of(history, c);
-            bool has_error = request != NULL && request->status == OPERATION_ERROR;
+            bool has_error = request != nullptr && request->status == OPERATION_ERROR;
             bool all_are_alive = history->intervention_count == 0;
             return has_error && all_are_alive ? FINDING_REFUSED : FINDING_UNDELIVERED;
         }
     }
-    if (find_key(history, judgement->differences, judgement->difference_count, key) != NULL) {
+    if (find_key(history, judgement->differences, judgement->difference_count, key) != nullptr) {
         return FINDING_DIFFER;
     }
-    if (find_key(history, judgement->agreements, judgement->agreement_count, key) != NULL) {
+    if (find_key(history, judgement->agreements, judgement->agreement_count, key) != nullptr) {
         return FINDING_AGREE;
     }
     return FINDING_UNKNOWN;
@@ -179,7 +179,7 @@ static void read_violation(struct side *side, struct judgement *judgement)
 static bool read_cost(struct side *side, struct side_size *size)
 {
     struct run_options finished;
-    struct report report = {0};
+    struct report report = {};
 
     if (read_run(side, size->directory, &finished, &report)) {
         size->cost = write_cost_of(&finished, &report);
@@ -238,7 +238,7 @@ static void explain_unstaged(struct side *side)
     const char *screen = PATH_OF("%s/node1.screen.txt", side->run.directory);
     child_read_last_line(screen, line, sizeof line);
     if (strstr(line, " node1 stop ") !=
-        NULL) { /* the lab has stopped the node, so that line explains nothing */
+        nullptr) { /* the lab has stopped the node, so that line explains nothing */
         child_read_line_from_end(screen, 1, line, sizeof line);
     }
     add_obstacle(side, STRING_OF(_("%s. The last line of node1: %s"), fact, line));
@@ -360,7 +360,7 @@ static cJSON *describe_replica(const struct side *side, uint32_t replica)
     cJSON *events = cJSON_AddArrayToObject(object, "events");
     for (size_t i = 0; i < process->event_count; i++) {
         if (event_is_step(history, process->events[i])) {
-            document_add(events, NULL, describe_step(history, process->events[i]));
+            document_add(events, nullptr, describe_step(history, process->events[i]));
         }
     }
     return object;
@@ -392,12 +392,12 @@ static cJSON *describe_side(const struct side *side)
     document_add_text(object, "why", text_of(side->obstacle));
     cJSON *replicas = cJSON_AddArrayToObject(object, "replicas");
     for (size_t r = 0; side->shown_count > 0 && r < judgement->replica_count; r++) {
-        document_add(replicas, NULL, describe_replica(side, judgement->replicas[r]));
+        document_add(replicas, nullptr, describe_replica(side, judgement->replicas[r]));
     }
     document_add(object, "price", matrix_describe_cost(&side->sizes[0].cost));
     cJSON *costs = cJSON_AddArrayToObject(object, "prices");
     for (size_t i = 0; i < side->size_count; i++) {
-        cJSON *cost = document_add(costs, NULL, matrix_describe_cost(&side->sizes[i].cost));
+        cJSON *cost = document_add(costs, nullptr, matrix_describe_cost(&side->sizes[i].cost));
         document_add_int(cost, "nodes", side->sizes[i].nodes);
     }
     return object;
@@ -408,7 +408,7 @@ cJSON *sides_document(const struct sides *sides)
     cJSON *parts = cJSON_CreateArray();
 
     for (size_t i = 0; i < sides->count; i++) {
-        document_add(parts, NULL, describe_side(&sides->items[i]));
+        document_add(parts, nullptr, describe_side(&sides->items[i]));
     }
     return parts;
 }

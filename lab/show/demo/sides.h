@@ -76,7 +76,7 @@ cJSON *sides_document(const struct sides *sides);
 
 /* ---- sides_screen.c ---- */
 
-/* Prints one screen of 80 x 24. `report` is the path of the HTML report, or NULL. */
+/* Prints one screen of 80 x 24. `report` is the path of the HTML report, or nullptr. */
 void sides_print(const struct sides *sides, const char *report, bool colour);
 
 #endif

@@ -70,7 +70,7 @@ static bool each_has_one_publisher(const struct sides *sides)
 static void add_heading_of_race(struct buffer *out, const struct sides *sides)
 {
     bool has_learners = shows_paxos(sides);
-    const char *heading = NULL;
+    const char *heading = nullptr;
 
     if (shows_own_rule(sides)) {
         heading = _("The writes x = 1 and x = 2 are in flight together. x = 1 is late at node3.");
@@ -81,7 +81,7 @@ static void add_heading_of_race(struct buffer *out, const struct sides *sides)
     } else if (has_learners) {
         heading = _("The writes x = 1 and x = 2 are in flight together. Replica 3 gets x = 2 first.");
     }
-    if (heading != NULL) {
+    if (heading != nullptr) {
         buffer_add_string(out, heading);
     } else {
         captions_add_race(out, staged_sets, LAST_NODE);
@@ -104,7 +104,7 @@ static void add_heading_of_third_write(struct buffer *out, const struct sides *s
 static void print_heading(const struct page *page, const struct sides *sides,
                           void (*add)(struct buffer *, const struct sides *))
 {
-    struct buffer heading = {0};
+    struct buffer heading = {};
 
     add(&heading, sides);
     page_print_sentence(page, STYLE_PLAIN, buffer_string(&heading));
@@ -173,7 +173,7 @@ static void add_title(struct column *column, const struct side *side)
 
 static void add_cause(struct column *column, const struct side *side)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     if (fits_captions(side)) {
         captions_add_cause(&lines, side->plan, &side->report.history, EXPERIMENT_RACE_KEY, LAST_NODE, '\n');
@@ -211,7 +211,7 @@ static void add_finding(struct column *column, const struct side *side, const st
                         enum finding finding)
 {
     enum outcome outcome = finding == FINDING_AGREE ? OUTCOME_HOLDS : OUTCOME_VIOLATED;
-    struct buffer words = {0};
+    struct buffer words = {};
 
     if (finding == FINDING_UNKNOWN) {
         outcome = OUTCOME_UNKNOWN;
@@ -296,7 +296,7 @@ static void add_sum(struct column *column, const struct side *side)
     char sent[WORDS_NUMBER_MAX];
     char received[WORDS_NUMBER_MAX];
     char rest[WORDS_NUMBER_MAX];
-    struct buffer sum = {0};
+    struct buffer sum = {};
 
     write_cost_number(sent, size->cost.sent);
     write_cost_number(received, size->cost.received);
@@ -317,7 +317,7 @@ static void add_sum(struct column *column, const struct side *side)
 
 static void add_total(struct column *column, const char *label, const struct write_cost *cost)
 {
-    struct buffer total = {0};
+    struct buffer total = {};
 
     buffer_add_string(&total, label);
     if (cost->state == COST_KNOWN) {
@@ -460,7 +460,7 @@ static void print_list(const struct page *page, const char *label, const struct 
 
 static void print_balance(const struct page *page, const struct sides *sides)
 {
-    struct balance balance = {0};
+    struct balance balance = {};
     char name[NAME_MAX_SIZE];
 
     name_of(name, &sides->items[1]);
@@ -661,10 +661,10 @@ static void print_next_command(const struct page *page, const struct sides *side
 
 static void print_command_to_play(const struct page *page, const struct run_options *run)
 {
-    struct buffer options = {0};
+    struct buffer options = {};
 
     buffer_add_string(&options, "--short");
-    if (run->rule != NULL) {
+    if (run->rule != nullptr) {
         buffer_add_string(&options, " --rule ");
         argument_quote(run->rule, &options);
     }
@@ -685,13 +685,13 @@ static void print_next_steps(const struct page *page, const struct sides *sides,
         print_label(page, STYLE_FAINT, _("The code:"));
         fprintf(page->out, SHOW_CODE "%s\n", stronger->name);
     }
-    if (report != NULL) {
+    if (report != nullptr) {
         print_label(page, STYLE_FAINT, _("The report:"));
         fprintf(page->out, "%s\n", report);
     }
     if (sides->are_short && !sides->is_introduction) {
         print_command_to_play(page,
-                              &sides->items[sides->items[0].run.rule != NULL ? 0 : sides->count - 1].run);
+                              &sides->items[sides->items[0].run.rule != nullptr ? 0 : sides->count - 1].run);
     } else if (!sides->is_introduction) {
         print_next_command(page, sides, stronger);
     }
@@ -751,7 +751,7 @@ void sides_print(const struct sides *sides, const char *report, bool colour)
     }
     if (has_balance) {
         print_balance(&page, sides);
-    } else if (sides->count == SIDES_MAX && sides->items[0].run.rule != NULL &&
+    } else if (sides->count == SIDES_MAX && sides->items[0].run.rule != nullptr &&
                !can_be_weighed(&sides->items[0])) {
         page_print_sentence(&page, STYLE_PLAIN,
                             STRING_OF(_("%s ran as %s, because --rule replaces the first part."),

@@ -12,7 +12,7 @@ static void keep_violation(cJSON *verdict, const cJSON *previous)
     bool was_violated = cJSON_GetArraySize(logged_member(previous, "violated")) > 0;
     const cJSON *earlier = was_violated ? previous : logged_member(previous, "earlier");
 
-    if (earlier != NULL) {
+    if (earlier != nullptr) {
         document_add(verdict, "earlier", cJSON_Duplicate(earlier, true));
     }
 }
@@ -20,7 +20,7 @@ static void keep_violation(cJSON *verdict, const cJSON *previous)
 static void add_verdict(struct backend *backend, const char *language, const cJSON *previous)
 {
     cJSON *object = cJSON_AddObjectToObject(backend->verdict, language);
-    struct backend_verdict verdict = {0};
+    struct backend_verdict verdict = {};
 
     verdict.kept = cJSON_AddArrayToObject(object, "kept");
     verdict.violated = cJSON_AddArrayToObject(object, "violated");
@@ -53,7 +53,7 @@ static void update_verdict(struct backend *backend)
 static void add_diagram(struct backend *backend, cJSON *object, const char *language)
 {
     struct diagram diagram = {.events_max = DIAGRAM_EVENTS};
-    struct buffer html = {0};
+    struct buffer html = {};
 
     for (int card = 0; card < backend->scene->card_count; card++) {
         diagram_add_process(&diagram, backend->scene->cards[card].name);
@@ -81,7 +81,7 @@ static void update_diagram(struct backend *backend)
 void backend_turn(struct backend *backend)
 {
     run_host_turn(backend->host, RUN_HOST_TURN_MS);
-    if (backend->processes != NULL) {
+    if (backend->processes != nullptr) {
         backend->is_quiet = backend->kind->look(backend);
         if (backend->seen != backend->board.changes) {
             backend->seen = backend->board.changes;
@@ -138,7 +138,7 @@ void backend_describe(struct backend *backend, cJSON *state)
 
 void backend_close(struct backend *backend)
 {
-    if (backend->processes != NULL) {
+    if (backend->processes != nullptr) {
         backend->kind->close(backend);
     }
     board_free(&backend->board);

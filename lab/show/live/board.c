@@ -16,7 +16,7 @@
 
 static bool is_shortcut_used(const struct board *board, unsigned shortcut)
 {
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         if (item->route.shortcut == shortcut) {
             return true;
         }
@@ -50,7 +50,7 @@ struct board_item *board_add(struct board *board, enum item_place place, const s
 
 void board_drop(struct board *board, struct board_item *item)
 {
-    if (item != NULL) {
+    if (item != nullptr) {
         DL_DELETE(board->items, item);
         free(item);
         board->changes++;
@@ -62,10 +62,10 @@ bool board_put(struct board *board, enum item_place place, const struct board_it
     struct board_item *known = board_find(board, item->card, place, item->name);
     struct board_item fresh = *item;
 
-    if (known != NULL &&
+    if (known != nullptr &&
         (known->whole != item->whole || strcmp(known->content.text, item->content.text) != 0)) {
         APPEND(fresh.old, known->content.text);
-    } else if (known != NULL && strcmp(known->content.label, item->content.label) == 0 &&
+    } else if (known != nullptr && strcmp(known->content.label, item->content.label) == 0 &&
                strcmp(known->content.kind, item->content.kind) == 0) {
         return false;
     }
@@ -76,7 +76,7 @@ bool board_put(struct board *board, enum item_place place, const struct board_it
 
 void board_drop_range(struct board *board, int card, enum item_place place, int64_t first, int64_t last)
 {
-    for (struct board_item *item = board->items, *next; item != NULL; item = next) {
+    for (struct board_item *item = board->items, *next; item != nullptr; item = next) {
         next = item->next;
         if (item->place == place && item->card == card && item->content.number >= first &&
             item->content.number <= last) {
@@ -109,7 +109,7 @@ void board_set_partition(struct board *board, const char *names)
 
 void board_free(struct board *board)
 {
-    while (board->items != NULL) {
+    while (board->items != nullptr) {
         board_drop(board, board->items);
     }
 }
@@ -118,12 +118,13 @@ void board_free(struct board *board)
 
 struct board_item *board_find(const struct board *board, int card, enum item_place place, const char *name)
 {
-    for (struct board_item *item = board->items; item != NULL; item = item->next) {
-        if (item->card == card && item->place == place && (name == NULL || strcmp(item->name, name) == 0)) {
+    for (struct board_item *item = board->items; item != nullptr; item = item->next) {
+        if (item->card == card && item->place == place &&
+            (name == nullptr || strcmp(item->name, name) == 0)) {
             return item;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* An empty `wanted` matches any text. */
@@ -175,7 +176,7 @@ const struct board_item *board_find_message(const struct board *board, const str
     enum item_place place = cue->verb == CUE_REPEAT ? PLACE_PAST : PLACE_TRANSIT;
     int64_t rank = 0;
 
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         if (item->place != place || !board_is_selected(board, item, cue)) {
             continue;
         }
@@ -186,7 +187,7 @@ const struct board_item *board_find_message(const struct board *board, const str
             return item;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool board_is_state(const struct board *board, const struct board_item *item)
@@ -203,7 +204,7 @@ bool board_shows(const struct board *board, const struct cue *cue)
     if (board->scene->cards[cue->card].kind == MEMBER_SERVER && strcmp(cue->text, "leading") == 0) {
         return board->cards[cue->card].leads;
     }
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         const struct log_message *content = &item->content;
         bool is_named = matches_text(board, cue->text, content->text) || matches(cue->text, content->label) ||
                         matches(cue->text, content->kind);
@@ -222,7 +223,8 @@ static bool is_neighbour(const struct board_item *item, const struct board_item 
 {
     bool is_variable = item->place == PLACE_VALUE || item->place == PLACE_FACT;
 
-    return other->whole != NULL && other->place == item->place && (is_variable || other->card == item->card);
+    return other->whole != nullptr && other->place == item->place &&
+           (is_variable || other->card == item->card);
 }
 
 /* Appends the short label of an item that has `whole`, as label_write does. */
@@ -231,7 +233,7 @@ static bool write_label(const struct board *board, const struct board_item *item
     struct label label = {item->whole, item->content.from};
     size_t count = 0;
 
-    for (const struct board_item *other = board->items; other != NULL; other = other->next) {
+    for (const struct board_item *other = board->items; other != nullptr; other = other->next) {
         if (is_neighbour(item, other)) {
             label_add_neighbour(&label, other->whole);
             count++;
@@ -244,7 +246,7 @@ static bool write_label(const struct board *board, const struct board_item *item
 /* Adds "brief", which is HTML, and "whole" if that omits a part of the text. */
 static void describe_label(const struct board *board, const struct board_item *item, cJSON *row)
 {
-    struct buffer html = {0};
+    struct buffer html = {};
 
     if (write_label(board, item, &html)) {
         cJSON_AddStringToObject(row, "whole", item->whole);
@@ -255,11 +257,11 @@ static void describe_label(const struct board *board, const struct board_item *i
 
 static void describe_items(const struct board *board, int card, enum item_place place, cJSON *list)
 {
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         if (item->card != card || item->place != place) {
             continue;
         }
-        cJSON *row = document_add(list, NULL, cJSON_CreateObject());
+        cJSON *row = document_add(list, nullptr, cJSON_CreateObject());
         document_add_int(row, "id", item->id);
         cJSON_AddStringToObject(row, "name", item->name);
         cJSON_AddStringToObject(row, "kind", item->content.kind);
@@ -270,7 +272,7 @@ static void describe_items(const struct board *board, int card, enum item_place 
         document_add_int(row, "number", item->content.number);
         cJSON_AddStringToObject(row, "old", item->old);
         cJSON_AddBoolToObject(row, "fresh", item->moment == board->moment);
-        if (item->whole != NULL) {
+        if (item->whole != nullptr) {
             describe_label(board, item, row);
         }
         if (place == PLACE_TRANSIT) {
@@ -304,7 +306,7 @@ void board_describe(const struct board *board, cJSON *state)
     cJSON *cards = cJSON_AddArrayToObject(state, "cards");
 
     for (int card = 0; card < board->scene->card_count; card++) {
-        describe_card(board, card, document_add(cards, NULL, cJSON_CreateObject()));
+        describe_card(board, card, document_add(cards, nullptr, cJSON_CreateObject()));
     }
     describe_items(board, SCENE_NO_CARD, PLACE_DECIDED, cJSON_AddArrayToObject(state, "decided"));
 }

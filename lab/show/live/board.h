@@ -114,7 +114,7 @@ struct board_item *board_add(struct board *board, enum item_place place, const s
 /* Replaces the item of the same name, or adds it. Returns false if the two are equal. */
 bool board_put(struct board *board, enum item_place place, const struct board_item *item);
 
-/* Does nothing for NULL. */
+/* Does nothing for nullptr. */
 void board_drop(struct board *board, struct board_item *item);
 
 /* Removes a card's items in that place whose number is in a range; or all of them. */
@@ -128,10 +128,10 @@ void board_set_partition(struct board *board, const char *names);
 
 /* ---- reading ---- */
 
-/* The oldest item in that place with that name, or with any name for NULL. */
+/* The oldest item in that place with that name, or with any name for nullptr. */
 struct board_item *board_find(const struct board *board, int card, enum item_place place, const char *name);
 
-/* The message that a cue selects, or NULL. A message cannot cross a partition or overtake on an ordered
+/* The message that a cue selects, or nullptr. A message cannot cross a partition or overtake on an ordered
  * channel, but it can be lost there. */
 const struct board_item *board_find_message(const struct board *board, const struct cue *cue);
 

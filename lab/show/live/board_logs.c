@@ -37,7 +37,7 @@ static void add_transit(struct board *board, int holder, const cJSON *line)
 /* Removes the message that a process holds under that number, or for 0 all that it holds. */
 static void drop_transit(struct board *board, int holder, int64_t number)
 {
-    for (struct board_item *item = board->items, *next; item != NULL; item = next) {
+    for (struct board_item *item = board->items, *next; item != nullptr; item = next) {
         next = item->next;
         if (item->place == PLACE_TRANSIT && item->route.holder == holder &&
             (number == 0 || item->route.held_as == number)) {
@@ -94,16 +94,16 @@ void board_update_queue(struct board *board)
     if (sequencer == SCENE_NO_CARD) {
         return;
     }
-    for (struct board_item *sent = board->items; sent != NULL; sent = sent->next) {
+    for (struct board_item *sent = board->items; sent != nullptr; sent = sent->next) {
         if (sent->place != PLACE_PAST || sent->card == sequencer) {
             continue;
         }
         struct board_item *queued = board_find(board, sequencer, PLACE_QUEUED, sent->name);
-        bool has_left_queue = board_find(board, sequencer, PLACE_PAST, sent->name) != NULL ||
-                              board_find(board, sequencer, PLACE_TRANSIT, sent->name) != NULL;
+        bool has_left_queue = board_find(board, sequencer, PLACE_PAST, sent->name) != nullptr ||
+                              board_find(board, sequencer, PLACE_TRANSIT, sent->name) != nullptr;
         if (has_left_queue) {
             board_drop(board, queued);
-        } else if (queued == NULL) {
+        } else if (queued == nullptr) {
             board_add(board, PLACE_QUEUED, sent)->card = sequencer;
         }
     }
@@ -142,7 +142,7 @@ static void read_chat_line(struct board *board, int card, const cJSON *line)
 
     if (logged_is(line, "event", "deliver") && logged_is(line, "command_type", "publish")) {
         board_put(board, PLACE_DELIVERED, &item);
-    } else if (logged_is(line, "event", "recover") && logged_member(line, "seq") != NULL) {
+    } else if (logged_is(line, "event", "recover") && logged_member(line, "seq") != nullptr) {
         board_drop_range(board, card, PLACE_DELIVERED, item.content.number + 1, INT64_MAX);
     } else if (logged_is(line, "event", "receive") && logged_is(line, "service", "register")) {
         board->probed = card;
@@ -185,9 +185,9 @@ static void read_store_line(struct board *board, int card, const cJSON *line)
         item = (struct board_item){.card = card, .content.kind = "recovered"};
         snprintf(item.content.label, sizeof item.content.label, "%d", installed);
         board_add(board, PLACE_DELIVERED, &item);
-    } else if (logged_is(line, "event", "state") && snapshot != NULL) {
+    } else if (logged_is(line, "event", "state") && snapshot != nullptr) {
         board_clear(board, card, PLACE_VALUE);
-        for (const cJSON *value = snapshot->child; value != NULL; value = value->next) {
+        for (const cJSON *value = snapshot->child; value != nullptr; value = value->next) {
             put_value(board, card, value->string, value);
         }
     }
@@ -198,7 +198,7 @@ static void read_store_line(struct board *board, int card, const cJSON *line)
 /* Keeps the SETs that a learner has delivered before its restart. */
 static void remember_writes(struct board *board, int card)
 {
-    for (struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (struct board_item *item = board->items; item != nullptr; item = item->next) {
         if (item->card == card && item->place == PLACE_DELIVERED && item->key[0] != '\0') {
             item->place = PLACE_PAST;
         }
@@ -209,12 +209,12 @@ static void remember_writes(struct board *board, int card)
  * has the last SET of each key up to the installed seq. */
 static void install_writes(struct board *board, int card, int64_t installed)
 {
-    for (const struct board_item *set = board->items; set != NULL; set = set->next) {
+    for (const struct board_item *set = board->items; set != nullptr; set = set->next) {
         if (set->key[0] == '\0' || set->content.number > installed) {
             continue;
         }
         struct board_item *known = board_find(board, card, PLACE_VALUE, set->key);
-        if (known == NULL || known->content.number < set->content.number) {
+        if (known == nullptr || known->content.number < set->content.number) {
             struct board_item value = {.card = card, .content.number = set->content.number};
             APPEND(value.name, set->key);
             APPEND(value.content.text, set->content.text);
@@ -241,7 +241,7 @@ static void read_line(struct board *board, int card, const cJSON *line)
     enum member_kind kind = board->scene->cards[card].kind;
 
     if (logged_is(line, "event", "start")) {
-        board->cards[card].logged = (struct logged_state){0};
+        board->cards[card].logged = (struct logged_state){};
     }
     if (logged_is(line, "event", "start ready deliver elect step_down")) {
         board->changes++; /* the verdict may change */

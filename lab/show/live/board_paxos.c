@@ -26,7 +26,7 @@ static unsigned voters_of(const struct board *board, const struct board_item *fa
 {
     unsigned acceptors = 0;
 
-    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
+    for (const struct board_item *past = board->items; past != nullptr; past = past->next) {
         if (is_same_vote(past, fact)) {
             acceptors |= 1U << past->card;
         }
@@ -64,7 +64,7 @@ static void add_acceptance(struct board *board, const struct board_item *fact)
     }
     board_add(board, PLACE_PAST, fact);
     bool decides = is_decided(board, fact);
-    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
+    for (const struct board_item *past = board->items; past != nullptr; past = past->next) {
         if (!is_past_of(past, fact) || strcmp(past->content.text, fact->content.text) == 0) {
             continue;
         }
@@ -74,7 +74,7 @@ static void add_acceptance(struct board *board, const struct board_item *fact)
             note_violation(board, BREACH_TWO_VALUES, past, fact);
         }
     }
-    if (decides && board_find(board, SCENE_NO_CARD, PLACE_DECIDED, fact->name) == NULL) {
+    if (decides && board_find(board, SCENE_NO_CARD, PLACE_DECIDED, fact->name) == nullptr) {
         struct board_item decided = *fact;
         decided.card = SCENE_NO_CARD;
         board_add(board, PLACE_DECIDED, &decided);
@@ -129,7 +129,7 @@ void board_count_answer(struct board *board, int proposer, int acceptor, const s
     APPEND(tally.name, STRING_OF("%s %s %s", answer->kind, answer->label, tally.content.detail));
     struct board_item *known = board_find(board, proposer, PLACE_TALLY, tally.name);
     tally.answered = 1U << acceptor;
-    if (known != NULL) {
+    if (known != nullptr) {
         tally.answered |= known->answered;
     }
     tally.content.number = __builtin_popcount(tally.answered);
@@ -154,7 +154,7 @@ static bool reports_instance(const cJSON *promise, int64_t instance)
 /* A promise must report each value that its acceptor has accepted in a lower ballot. */
 static void check_omissions(struct board *board, const struct board_item *promise, const cJSON *body)
 {
-    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
+    for (const struct board_item *past = board->items; past != nullptr; past = past->next) {
         int64_t instance = past->content.number;
         bool is_accepted =
             past->place == PLACE_PAST && past->card == promise->card && is_kind(past, "accepted");
@@ -169,7 +169,7 @@ static void check_omissions(struct board *board, const struct board_item *promis
 /* Checks that an acceptor takes no ballot below a promise that it has sent. */
 static void check_ballot(struct board *board, const struct board_item *later, enum paxos_breach breach)
 {
-    for (const struct board_item *past = board->items; past != NULL; past = past->next) {
+    for (const struct board_item *past = board->items; past != nullptr; past = past->next) {
         bool is_own_promise =
             past->place == PLACE_PAST && past->card == later->card && is_kind(past, "promise");
         if (is_own_promise && later->content.label[0] != '\0' && is_lower(later, past)) {
@@ -212,7 +212,7 @@ void board_read_acceptor_line(struct board *board, int card, const cJSON *line)
         }
         cJSON_Delete(body);
     } else if (logged_is(line, "event", "promise recover") &&
-               logged_member(line, "proposal_number") != NULL) {
+               logged_member(line, "proposal_number") != nullptr) {
         put_ballot(board, card, "promised", logged_number(line, "proposal_number"),
                    logged_number(line, "proposer_id"));
     }
@@ -238,10 +238,10 @@ void board_count_learn(struct board *board, int acceptor, const cJSON *line)
  * command. */
 static bool is_in_decision(const struct board *board, const struct board_item *command)
 {
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         bool may_be_cut = strlen(item->content.text) + CHARACTER_BYTES_MAX >= MESSAGE_TEXT_MAX;
         if (item->place == PLACE_DECIDED &&
-            (may_be_cut || strstr(item->content.text, command->content.text) != NULL)) {
+            (may_be_cut || strstr(item->content.text, command->content.text) != nullptr)) {
             return true;
         }
     }
@@ -253,7 +253,7 @@ struct board_violation board_find_violation(const struct board *board)
     if (board->violation.breach != BREACH_NONE) {
         return board->violation;
     }
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         bool is_applied =
             item->place == PLACE_DELIVERED && board->scene->cards[item->card].kind == MEMBER_LEARNER;
         if (is_applied && !is_in_decision(board, item)) {

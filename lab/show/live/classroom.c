@@ -7,9 +7,8 @@
 /* The loop may still call the server after classroom_run has returned. */
 static struct live_server server;
 
-static void publish(struct player *player)
+static void publish(struct player *)
 {
-    (void)player;
     live_server_publish(&server);
 }
 
@@ -61,7 +60,7 @@ static void perform_queued(struct session *session)
     } else if (cue.verb == CUE_STEP && move == NEXT_SCENE) {
         bool is_last = session->index + 1 == session->scenes.count;
         server.next_scene = is_last ? SERVER_NO_SCENE : (int64_t)session->index + 1;
-    } else if (session->player.step != NULL) {
+    } else if (session->player.step != nullptr) {
         session_record(session);
         server.is_busy = true;
         if (cue.verb == CUE_STEP) {

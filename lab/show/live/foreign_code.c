@@ -43,7 +43,7 @@ static int ask_consent(struct error *error)
         return error_set(error, ERROR_CONFIG, "no scene was played. If you trust that code, add --unsafe");
     }
     fputs(_("Run it? Read it first, unless you wrote it. [y/N] "), stderr);
-    if (fgets(answer, sizeof answer, stdin) == NULL ||
+    if (fgets(answer, sizeof answer, stdin) == nullptr ||
         !text_is_one_of(text_trim(text_of(answer)), "y Y yes Yes s S sim Sim")) {
         return error_set(error, ERROR_CONFIG, "no scene was played");
     }
@@ -52,7 +52,7 @@ static int ask_consent(struct error *error)
 
 int foreign_code_review(struct scene_list *scenes, struct error *error)
 {
-    struct arguments files = {0};
+    struct arguments files = {};
     int code = 0;
 
     for (struct scene *scene = scenes->items; scene < scenes->items + scenes->count; scene++) {

@@ -30,7 +30,7 @@ struct part_processes {
     struct backend *backend;
     struct group group;
     struct steering steering;
-    struct users *users; /* NULL until the group has started */
+    struct users *users; /* nullptr until the group has started */
     struct traffic traffic;
     size_t lab_log_read; /* the bytes of lab.jsonl that `traffic` has */
 };
@@ -56,10 +56,8 @@ static void on_log_line(struct group *group, struct text line)
 }
 
 /* Ignores a crash, which would otherwise end the scene. The card of the process shows it. */
-static void on_crash(struct group *group, const struct error *error)
+static void on_crash(struct group *, const struct error *)
 {
-    (void)group;
-    (void)error;
 }
 
 static enum card_state state_of(const struct member *member)
@@ -75,7 +73,7 @@ static bool look(struct backend *backend)
     struct part_processes *part = backend->processes;
     uint64_t quiet_ms = backend->host->time_ms - backend->changed_ms;
 
-    if (part->users == NULL) {
+    if (part->users == nullptr) {
         return true;
     }
     group_read_logs(&part->group);
@@ -114,7 +112,7 @@ static bool wait_until_ready(struct backend *backend, const struct member *membe
 static bool act_on_group(struct backend *backend, enum schedule_action action, const char *target)
 {
     struct part_processes *part = backend->processes;
-    struct buffer log = {0};
+    struct buffer log = {};
     int code = group_act(&part->group, action, target, &backend->notice);
 
     file_read(PATH_OF("%s/lab.jsonl", backend->options.directory), LAB_LOG_MAX, &log);
@@ -312,7 +310,7 @@ static void describe(struct backend *backend, cJSON *state)
 static int build_edited_files(const char *program, struct error *error)
 {
     const char *list = PATH_OF("%s.edited", program);
-    struct buffer names = {0};
+    struct buffer names = {};
     int code = group_make("live-rules", error);
 
     if (code == ERROR_PROCESS && file_read(list, PATH_MAX, &names) == 0 && names.length > 0) {
@@ -333,8 +331,8 @@ static int build_rule(struct backend *backend, struct error *error)
     char folder[PATH_MAX];
     struct stat status;
 
-    if (realpath(scene_locate(scene, scene->rule, path), rule) == NULL ||
-        realpath(backend->options.directory, folder) == NULL) {
+    if (realpath(scene_locate(scene, scene->rule, path), rule) == nullptr ||
+        realpath(backend->options.directory, folder) == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%.200s", path);
     }
     backend->options.program_count = 0; /* the scene's rule replaces a --program */
@@ -417,7 +415,7 @@ static bool open_part(struct backend *backend)
         return false;
     }
     part->users = users_open(group, &backend->board, &backend->notice);
-    if (part->users == NULL) {
+    if (part->users == nullptr) {
         return false;
     }
     for (size_t i = 0; i < group->count; i++) {
@@ -434,7 +432,7 @@ static void close_part(struct backend *backend)
 {
     struct part_processes *part = backend->processes;
 
-    if (part->users != NULL) {
+    if (part->users != nullptr) {
         users_close(part->users);
     }
     group_close(&part->group);

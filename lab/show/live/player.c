@@ -17,7 +17,7 @@ static void on_turn(struct backend *backend)
     if (backend_is_settled(backend)) {
         question_answer_from_board(&player->question, &backend->board);
     }
-    if (player->on_turn != NULL) {
+    if (player->on_turn != nullptr) {
         player->on_turn(player);
     }
 }
@@ -52,7 +52,7 @@ static bool move_one(struct player *player, const struct cue *cue)
     bool may_be_gone = player->has_chosen || cue->line == 0;
     const struct board_item *message;
 
-    while ((message = board_find_message(&backend->board, cue)) == NULL) {
+    while ((message = board_find_message(&backend->board, cue)) == nullptr) {
         if (may_be_gone && backend->is_quiet) {
             return true;
         }
@@ -69,11 +69,11 @@ static bool move_all(struct player *player, const struct cue *cue)
     struct backend *backend = &player->backend;
 
     for (unsigned moved = 0; moved < MOVE_ALL_MAX; moved++) {
-        if (board_find_message(&backend->board, cue) == NULL && !backend_settle(backend)) {
+        if (board_find_message(&backend->board, cue) == nullptr && !backend_settle(backend)) {
             return false;
         }
         const struct board_item *message = board_find_message(&backend->board, cue);
-        if (message == NULL) {
+        if (message == nullptr) {
             break;
         }
         if (!move_message(player, cue, message)) {
@@ -91,7 +91,7 @@ static bool is_fulfilled(struct backend *backend, const struct cue *cue)
         return board_shows(&backend->board, cue);
     }
     if (cue->verb == CUE_EXPECT_MESSAGE) {
-        return board_find_message(&backend->board, cue) != NULL;
+        return board_find_message(&backend->board, cue) != nullptr;
     }
     if (cue->verb == CUE_EXPECT_ANSWERED) {
         return !backend->is_client_waiting;
@@ -117,7 +117,7 @@ static bool expect(struct player *player, const struct cue *cue)
         if (!backend_wait_more(&player->backend)) {
             return false;
         }
-        if (player->draining != NULL && !move_all(player, player->draining)) {
+        if (player->draining != nullptr && !move_all(player, player->draining)) {
             return false;
         }
     }
@@ -172,7 +172,7 @@ static bool perform(struct player *player, const struct cue *cue)
     if (!cue_is_expectation(cue)) {
         bool is_in_script = cue->line > 0;
         bool moves_all = cue_moves_message(cue) && cue->all;
-        player->draining = is_in_script && moves_all ? cue : NULL;
+        player->draining = is_in_script && moves_all ? cue : nullptr;
     }
     if (act(player, cue)) {
         return true;
@@ -199,7 +199,7 @@ static void begin_action(struct player *player)
 static bool play_step(struct player *player)
 {
     struct backend *backend = &player->backend;
-    const struct cue *cue = player->step != NULL ? player->step + 1 : backend->scene->cues;
+    const struct cue *cue = player->step != nullptr ? player->step + 1 : backend->scene->cues;
     const struct cue *end = backend->scene->cues + backend->scene->count;
     bool goes_on = true;
 
@@ -210,7 +210,7 @@ static bool play_step(struct player *player)
     }
     player->step = cue++;
     player->step_number++;
-    player->choice = NULL;
+    player->choice = nullptr;
     if (backend->scene->steps > 1) {
         backend->kind->mark_step(backend, STRING_OF("%u", player->step_number));
     }
@@ -227,22 +227,23 @@ static bool is_choice(const struct player *player, const struct cue *cue)
 {
     const struct board *board = &player->backend.board;
 
-    if (player->choice == NULL || cue->verb != CUE_LET || cue->all) {
+    if (player->choice == nullptr || cue->verb != CUE_LET || cue->all) {
         return false;
     }
     const struct board_item *message = board_find_message(board, cue);
-    return message != NULL && board_is_selected(board, message, player->choice);
+    return message != nullptr && board_is_selected(board, message, player->choice);
 }
 
 /* True if the cue changes nothing, such as a second press of a message's key. */
 static bool is_harmless(const struct player *player, const struct cue *cue)
 {
-    return cue->verb == CUE_ASK || (cue->id != 0 && board_find_message(&player->backend.board, cue) == NULL);
+    return cue->verb == CUE_ASK ||
+           (cue->id != 0 && board_find_message(&player->backend.board, cue) == nullptr);
 }
 
 bool player_improvise(struct player *player, const struct cue *cue)
 {
-    if (player->step == NULL) { /* the processes did not start */
+    if (player->step == nullptr) { /* the processes did not start */
         return false;
     }
     if (is_choice(player, cue)) {
@@ -262,7 +263,7 @@ enum next_move player_next_move(const struct player *player)
     bool has_step = is_unfinished && !player->has_left_script;
     bool is_in_words = question_is_in_words(question);
 
-    if (player->step == NULL) {
+    if (player->step == nullptr) {
         return player->backend.notice.code == ERROR_NONE ? NEXT_STEP : NEXT_SCENE;
     }
     /* Without votes, the next step or the answer closes the question. */
@@ -279,7 +280,7 @@ enum next_move player_next_move(const struct player *player)
     if (question->state == QUESTION_ANSWERED) {
         return NEXT_VERDICT;
     }
-    if (board_find_message(&player->backend.board, &oldest_message) != NULL) {
+    if (board_find_message(&player->backend.board, &oldest_message) != nullptr) {
         return NEXT_MESSAGE;
     }
     return is_unfinished ? NEXT_RESTART : NEXT_SCENE;
@@ -324,7 +325,7 @@ cJSON *player_describe(struct player *player)
     document_add_int(state, "steps", scene->steps);
     document_add_int(state, "moment", player->backend.board.moment);
     cJSON_AddStringToObject(state, "next", moves[player_next_move(player)]);
-    if (player->step == NULL) {
+    if (player->step == nullptr) {
         cJSON_AddArrayToObject(state, "cards");
         cJSON_AddArrayToObject(state, "requests");
         return state;

@@ -22,9 +22,9 @@ enum next_move {
 struct player {
     struct backend backend;
     bool is_watched;                  /* an audience needs a pause after each message */
-    void (*on_turn)(struct player *); /* called when the state may have changed; may be NULL */
+    void (*on_turn)(struct player *); /* called when the state may have changed; may be nullptr */
 
-    const struct cue *step; /* the current step; NULL before the first */
+    const struct cue *step; /* the current step; nullptr before the first */
     unsigned step_number;
     struct question question;
     bool has_left_script; /* its captions may no longer be true, so no further step is played */
@@ -33,9 +33,9 @@ struct player {
 
     struct cue *requests; /* all so far; owned */
     size_t request_count, request_capacity;
-    const struct cue *choice;   /* the `choose` line of the current step, or NULL */
+    const struct cue *choice;   /* the `choose` line of the current step, or nullptr */
     bool has_chosen;            /* the class has released a message, so lines of the script may not fit */
-    const struct cue *draining; /* the `let all` line that the following `expect` lines repeat, or NULL */
+    const struct cue *draining; /* the `let all` line that the following `expect` lines repeat, or nullptr */
 };
 
 /* Starts the processes. The caller calls player_close in any case. This function and the next two return

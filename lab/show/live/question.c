@@ -98,7 +98,7 @@ static bool may_change(const struct board *board, int card)
     }
     for (int i = 0; i < board->scene->card_count; i++) {
         bool matters = i == card || cards[i].kind != cards[card].kind;
-        if (matters && board_find(board, i, PLACE_TRANSIT, NULL) != NULL) {
+        if (matters && board_find(board, i, PLACE_TRANSIT, nullptr) != nullptr) {
             return true;
         }
     }
@@ -112,7 +112,7 @@ void question_answer_from_board(struct question *question, const struct board *b
         return;
     }
     const struct board_item *value = board_find(board, question->ask.card, PLACE_VALUE, question->ask.key);
-    if (value != NULL) {
+    if (value != nullptr) {
         question->right = offer_answer(question, value->content.text);
     } else {
         question->right = offer_unset(question);
@@ -122,7 +122,7 @@ void question_answer_from_board(struct question *question, const struct board *b
 
 cJSON *question_describe(const struct question *question)
 {
-    int counts[SCENE_ANSWERS_MAX + 1] = {0};
+    int counts[SCENE_ANSWERS_MAX + 1] = {};
     cJSON *object = cJSON_CreateObject();
     cJSON *answers = cJSON_AddArrayToObject(object, "answers");
 
@@ -132,7 +132,7 @@ cJSON *question_describe(const struct question *question)
     document_add_int(object, "card", question->ask.card);
     document_add_unsigned(object, "voted", question->vote_count);
     for (int i = 0; i < question->answer_count; i++) {
-        document_add(answers, NULL, phrase_describe(&question->answers[i]));
+        document_add(answers, nullptr, phrase_describe(&question->answers[i]));
     }
     for (size_t i = 0; i < question->vote_count; i++) {
         counts[question->votes[i].answer]++;

@@ -23,7 +23,7 @@ const struct frame *recording_find(const struct recording *recording, int64_t nu
     bool exists =
         number >= 0 && number < recording->count && recording->count - number <= RECORDING_FRAMES_MAX;
 
-    return exists ? &recording->frames[number % RECORDING_FRAMES_MAX] : NULL;
+    return exists ? &recording->frames[number % RECORDING_FRAMES_MAX] : nullptr;
 }
 
 static void frame_free(struct frame *frame)
@@ -58,18 +58,19 @@ static void add_json(struct buffer *out, const struct buffer *json)
 /* A frame whose diagram equals that of the previous one has none. */
 static void add_frames(const struct recording *recording, struct buffer *out)
 {
-    const struct frame *previous = NULL;
+    const struct frame *previous = nullptr;
 
     buffer_add_string(out, "<script type=\"application/json\" id=\"frames\">[");
     for (int64_t number = 0; number <= recording->count; number++) {
         bool is_ending = number == recording->count;
         const struct frame *frame = is_ending ? &recording->ending : recording_find(recording, number);
-        if (frame == NULL) {
+        if (frame == nullptr) {
             continue;
         }
-        buffer_add_string(out, previous != NULL ? ",\n{\"state\":" : "{\"state\":");
+        buffer_add_string(out, previous != nullptr ? ",\n{\"state\":" : "{\"state\":");
         add_json(out, &frame->state);
-        if (previous == NULL || !text_equal(buffer_text(&frame->diagram), buffer_text(&previous->diagram))) {
+        if (previous == nullptr ||
+            !text_equal(buffer_text(&frame->diagram), buffer_text(&previous->diagram))) {
             buffer_add_string(out, ",\"diagram\":");
             add_json(out, &frame->diagram);
         }
@@ -81,7 +82,7 @@ static void add_frames(const struct recording *recording, struct buffer *out)
 
 void recording_write_page(const struct recording *recording, struct buffer *out)
 {
-    struct buffer style = {0};
+    struct buffer style = {};
 
     diagram_add_style(&style);
     buffer_add_string(&style, live_page_style);
@@ -91,7 +92,7 @@ void recording_write_page(const struct recording *recording, struct buffer *out)
     buffer_add_string(out, "; base-uri 'none'; img-src data:; connect-src 'self'");
     buffer_add_format(out, "\">\n<style>%s</style>\n%s", buffer_string(&style), live_page_html);
     buffer_free(&style);
-    if (recording != NULL) {
+    if (recording != nullptr) {
         add_frames(recording, out);
     }
     buffer_add_format(out, "<script>%s</script>\n</html>\n", live_page_script);

@@ -23,11 +23,11 @@ struct frame *recording_add(struct recording *recording);
 
 void frame_set(struct frame *frame, struct text state, struct text diagram);
 
-/* NULL if there is no frame with that number, counted from 0, or if it is forgotten. */
+/* nullptr if there is no frame with that number, counted from 0, or if it is forgotten. */
 const struct frame *recording_find(const struct recording *recording, int64_t number);
 
 /* Appends the page. With a recording, it is the saved page, which plays these frames without a server. With
- * NULL, it is the same page for the projector and the phones. */
+ * nullptr, it is the same page for the projector and the phones. */
 void recording_write_page(const struct recording *recording, struct buffer *out);
 
 /* Removes all frames. */

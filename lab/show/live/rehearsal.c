@@ -15,10 +15,10 @@ static void print_item(const struct log_message *content)
 
 static void print_card(const struct board *board, int card)
 {
-    unsigned counts[PLACE_PAST + 1] = {0};
+    unsigned counts[PLACE_PAST + 1] = {};
 
     printf("    %-11s%s", board->scene->cards[card].name, board_is_down(board, card) ? _(" (down)") : "");
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         counts[item->place] += item->card == card;
         if (item->card == card && board_is_state(board, item)) {
             print_item(&item->content);
@@ -76,7 +76,7 @@ static bool play_to_end(struct session *session)
 
     while (goes_on && player_next_move(player) <= NEXT_STEP) {
         enum next_move move = player_next_move(player);
-        if (player->step != NULL) {
+        if (player->step != nullptr) {
             session_record(session);
         }
         goes_on = player_next(player);
@@ -100,7 +100,7 @@ static enum session_end rehearse(struct session *session, size_t index)
     enum session_end status = SESSION_DONE;
 
     printf("%s%s: %s\n", index > 0 ? "\n" : "", scene_subject(scene), phrase_choose(&scene->title));
-    if (!session_start_scene(session, index, NULL)) {
+    if (!session_start_scene(session, index, nullptr)) {
         status = SESSION_CANNOT_PLAY;
     } else if (!play_to_end(session)) {
         status = SESSION_SCENE_FAILED;
@@ -109,7 +109,7 @@ static enum session_end rehearse(struct session *session, size_t index)
         status = SESSION_INTERRUPTED;
     } else if (status != SESSION_DONE) {
         session_print_error(&session->player.backend.notice);
-    } else if (session->arguments.save != NULL && !session_save_page(session)) {
+    } else if (session->arguments.save != nullptr && !session_save_page(session)) {
         status = SESSION_CANNOT_PLAY;
     }
     session_end_scene(session);

@@ -22,7 +22,7 @@
 
 static void reply(struct http_exchange *exchange, cJSON *document)
 {
-    struct buffer body = {0};
+    struct buffer body = {};
 
     document_write(&body, document);
     http_reply(exchange, HTTP_OK, "application/json", buffer_text(&body));
@@ -48,7 +48,7 @@ static void answer_waiting(struct live_server *server, bool with_diagram)
     struct http_exchange **waiting = server->waiting;
     size_t count = server->waiting_count;
 
-    server->waiting = NULL; /* after a reply, the next request of its connection may be added */
+    server->waiting = nullptr; /* after a reply, the next request of its connection may be added */
     server->waiting_count = server->waiting_capacity = 0;
     server->answered_ms = server->session->host.time_ms;
     for (size_t i = 0; i < count; i++) {
@@ -74,7 +74,7 @@ void live_server_publish(struct live_server *server)
     struct session *session = server->session;
     const struct backend *backend = &session->player.backend;
     cJSON *document = player_describe(&session->player);
-    struct buffer state = {0};
+    struct buffer state = {};
 
     document_add_unsigned(document, "scene", session->index);
     document_add_int(document, "frame", session->recording.count);
@@ -102,14 +102,11 @@ void live_server_publish(struct live_server *server)
 
 /* The page's parameters need no decoding. */
 
-static void get_page(struct live_server *server, struct http_exchange *exchange,
-                     const struct http_request *request)
+static void get_page(struct live_server *, struct http_exchange *exchange, const struct http_request *)
 {
-    struct buffer page = {0};
+    struct buffer page = {};
 
-    (void)server;
-    (void)request;
-    recording_write_page(NULL, &page);
+    recording_write_page(nullptr, &page);
     http_reply(exchange, HTTP_OK, "text/html; charset=utf-8", buffer_text(&page));
     buffer_free(&page);
 }
@@ -120,7 +117,7 @@ static void get_frame(struct live_server *server, struct http_exchange *exchange
 
     text_to_int(digits, 0, INT64_MAX, &number);
     const struct frame *frame = recording_find(&server->session->recording, number);
-    if (frame != NULL) {
+    if (frame != nullptr) {
         reply_frame(server, exchange, frame, true);
     } else {
         http_fail(exchange, HTTP_NOT_FOUND, "there is no such frame");
@@ -164,7 +161,7 @@ static void post_vote(struct live_server *server, struct http_exchange *exchange
 }
 
 static void get_teacher(struct live_server *server, struct http_exchange *exchange,
-                        const struct http_request *request)
+                        const struct http_request *)
 {
     const struct scene_list *list = &server->session->scenes;
     cJSON *document = cJSON_CreateObject();
@@ -172,14 +169,13 @@ static void get_teacher(struct live_server *server, struct http_exchange *exchan
     cJSON *modules = cJSON_AddArrayToObject(document, "qr"); /* row by row; 1 is dark */
     QRcode *code = QRcode_encodeString8bit(server->address, 0, QR_ECLEVEL_M);
 
-    (void)request;
     cJSON_AddStringToObject(document, "address", server->address);
     for (size_t i = 0; i < list->count; i++) {
-        cJSON *scene = document_add(scenes, NULL, phrase_describe(&list->items[i].title));
+        cJSON *scene = document_add(scenes, nullptr, phrase_describe(&list->items[i].title));
         cJSON_AddStringToObject(scene, "part", scene_subject(&list->items[i]));
     }
-    for (int i = 0; code != NULL && i < code->width * code->width; i++) {
-        document_add_int(modules, NULL, code->data[i] & 1);
+    for (int i = 0; code != nullptr && i < code->width * code->width; i++) {
+        document_add_int(modules, nullptr, code->data[i] & 1);
     }
     QRcode_free(code);
     reply(exchange, document);
@@ -236,12 +232,12 @@ static void on_request(struct http_server *http, struct http_exchange *exchange,
         {"POST", "/vote", post_vote},
         {"GET", "/teacher", get_teacher, .needs_key = true},
         {"POST", "/do", post_do, .needs_key = true},
-        {NULL},
+        {nullptr},
     };
     struct live_server *server = container_of(http, struct live_server, http);
     const struct live_route *route = routes;
 
-    while (route->path != NULL && !text_is(request->path, route->path)) {
+    while (route->path != nullptr && !text_is(request->path, route->path)) {
         route++;
     }
     http_add_header(exchange, "Cache-Control", text_of("no-store"));
@@ -250,7 +246,7 @@ static void on_request(struct http_server *http, struct http_exchange *exchange,
     http_add_header(exchange, "Content-Security-Policy", text_of("frame-ancestors 'none'"));
     if (request->is_other_site) {
         http_fail(exchange, HTTP_FORBIDDEN, "requests from other sites are refused");
-    } else if (route->path == NULL) {
+    } else if (route->path == nullptr) {
         http_fail(exchange, HTTP_NOT_FOUND, "there is no such page");
     } else if (route->needs_key && !has_key(server, request)) {
         http_fail(exchange, HTTP_FORBIDDEN, _("this needs the teacher's address, which lab live printed"));
@@ -289,7 +285,7 @@ static void choose_address(struct live_server *server, const char *host)
         host = inet_ntoa(ports_public_address());
     }
     snprintf(server->address, sizeof server->address,
-             strchr(host, ':') != NULL ? "http://[%s]:%u" : "http://%s:%u", host, server->http.tcp.port);
+             strchr(host, ':') != nullptr ? "http://[%s]:%u" : "http://%s:%u", host, server->http.tcp.port);
 }
 
 static int listen_at(struct live_server *server, const char *host, struct error *error)
@@ -313,12 +309,12 @@ int live_server_open(struct live_server *server, struct error *error)
 {
     const struct session_arguments *arguments = &server->session->arguments;
     const char *public_url =
-        arguments->public_url != NULL ? arguments->public_url : config_text("LAB_PUBLIC_URL", NULL);
-    const char *host = arguments->host != NULL ? arguments->host : config_text("LAB_LIVE_HOST", NULL);
+        arguments->public_url != nullptr ? arguments->public_url : config_text("LAB_PUBLIC_URL", nullptr);
+    const char *host = arguments->host != nullptr ? arguments->host : config_text("LAB_LIVE_HOST", nullptr);
     unsigned char secret[sizeof server->key / 2];
     struct bind_host setting;
 
-    if (host == NULL) {
+    if (host == nullptr) {
         if (bind_host_read(&setting, error) != 0) {
             return error->code;
         }
@@ -327,13 +323,13 @@ int live_server_open(struct live_server *server, struct error *error)
     if (strcmp(host, BIND_LOOPBACK) == 0) {
         host = "127.0.0.1";
     }
-    if (public_url != NULL && read_public_url(server, public_url, error) != 0) {
+    if (public_url != nullptr && read_public_url(server, public_url, error) != 0) {
         return error->code;
     }
     if (listen_at(server, host, error) != 0) {
         return error->code;
     }
-    if (public_url == NULL) {
+    if (public_url == nullptr) {
         choose_address(server, host);
     }
     server->is_local = strcmp(host, "127.0.0.1") == 0;

@@ -14,7 +14,7 @@ static struct text name_of(const struct scene *scene)
     struct text name = text_of(scene->is_free_play ? scene_subject(scene) : basename(scene->path));
     const char *dot = memrchr(name.bytes, '.', name.length);
 
-    if (dot != NULL && dot > name.bytes) {
+    if (dot != nullptr && dot > name.bytes) {
         name.length = (size_t)(dot - name.bytes);
     }
     return name.length > 0 ? text_cut(name, 100) : text_of("scene");
@@ -66,7 +66,7 @@ bool session_start_scene(struct session *session, size_t index, void (*on_turn)(
 
 static void capture_frame(struct player *player, struct frame *frame)
 {
-    struct buffer state = {0};
+    struct buffer state = {};
 
     document_write(&state, player_describe(player));
     frame_set(frame, buffer_text(&state), buffer_text(&player->backend.diagram));
@@ -95,7 +95,7 @@ static bool repeats_name(const struct session *session)
 static void choose_page_path(const struct session *session, char path[PATH_MAX])
 {
     const char *folder =
-        session->arguments.save != NULL ? session->arguments.save : session->options.directory;
+        session->arguments.save != nullptr ? session->arguments.save : session->options.directory;
     struct text name = name_of(session->player.backend.scene);
 
     path_format(path, "%s/%.*s.html", folder, (int)name.length, name.bytes);
@@ -107,8 +107,8 @@ static void choose_page_path(const struct session *session, char path[PATH_MAX])
 bool session_save_page(struct session *session)
 {
     bool is_new = session->page_path[0] == '\0';
-    struct buffer page = {0};
-    struct error error = {0};
+    struct buffer page = {};
+    struct error error = {};
 
     if (is_new) {
         choose_page_path(session, session->page_path);

@@ -10,7 +10,7 @@
 /* How a session ends; also the exit status of `lab live`. */
 enum session_end { SESSION_DONE, SESSION_SCENE_FAILED, SESSION_CANNOT_PLAY, SESSION_INTERRUPTED = 130 };
 
-/* The options of `lab live`. One that is not given is NULL, or 0. */
+/* The options of `lab live`. One that is not given is nullptr, or 0. */
 struct session_arguments {
     bool plays, has_out, has_port;
     const char *save, *host, *public_url;

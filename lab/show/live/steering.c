@@ -27,12 +27,13 @@ bool steering_withdraw_order(struct steering *steering)
 
 bool steering_move(struct steering *steering, const struct board_item *message, enum cue_verb verb)
 {
-    static const enum fault_order orders[] = {
-        [CUE_LET] = FAULT_RELEASE, [CUE_LOSE] = FAULT_DROP, [CUE_DUPLICATE] = FAULT_DUPLICATE};
+    static const enum fault_order orders[] = {[CUE_LET] = FAULT_RELEASE,
+                                              [CUE_LOSE] = FAULT_DROP,
+                                              [CUE_DUPLICATE] = FAULT_DUPLICATE};
     const struct cue same = {.verb = CUE_LOSE, .card = SCENE_NO_CARD, .id = message->id};
     bool goes_on = give_order(steering, message->route.holder, message->route.held_as, orders[verb]);
 
-    while (goes_on && board_find_message(steering->board, &same) != NULL) {
+    while (goes_on && board_find_message(steering->board, &same) != nullptr) {
         goes_on = steering->wait_more(steering);
     }
     return goes_on;
@@ -85,7 +86,7 @@ static bool release_acks(struct steering *steering)
 
     while (steering->settle(steering)) {
         const struct board_item *ack = board_find_message(steering->board, &acks);
-        if (ack == NULL) {
+        if (ack == nullptr) {
             break;
         }
         if (!steering_move(steering, ack, CUE_LET)) {

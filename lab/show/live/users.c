@@ -22,7 +22,7 @@ struct user_request {
     struct cue cue;
     int card; /* the process that got the latest attempt */
     struct invocation invocation;
-    const char *status; /* NULL until it is answered; then "ok" or "error" */
+    const char *status; /* nullptr until it is answered; then "ok" or "error" */
     char *reason;       /* the explanation of an error; owned */
     char *read;         /* the value that a GET returned, as JSON; owned */
     uint64_t due_ms;    /* the time of the next attempt */
@@ -48,7 +48,7 @@ struct users {
     size_t count, capacity;
     struct user_link links[SCENE_CARDS_MAX];
     struct zmq_socket chat;
-    struct user_request *steered; /* the request of the chat that waits for its server's turn, or NULL */
+    struct user_request *steered; /* the request of the chat that waits for its server's turn, or nullptr */
     uint64_t probe_again_ms;
     int open; /* the number of open connections */
 };
@@ -76,18 +76,17 @@ static void complete(struct user_request *request, struct client_outcome outcome
         request->read = memory_copy_text(outcome.value.bytes, outcome.value.length);
     }
     if (users->steered == request) {
-        users->steered = NULL;
+        users->steered = nullptr;
     }
     clients_log_complete(&users->clients, &request->invocation, &outcome);
     log_flush(&users->clients.log);
     users->board->changes++;
 }
 
-static void on_grpc_answer(struct grpc_request *call, int status, struct text body, bool sent)
+static void on_grpc_answer(struct grpc_request *call, int status, struct text body, bool)
 {
     struct user_request *request = container_of(call, struct user_request, grpc);
 
-    (void)sent;
     request->due_ms = clock_monotonic_ms() + RETRY_MS;
     if (status == GRPC_OK) {
         complete(request, clients_read_reply(&request->users->clients, &request->invocation, body));
@@ -110,14 +109,14 @@ static void on_paxos_answer(struct http_call *call, const struct http_response *
 static void on_chat_answer(struct zmq_socket *socket, const struct text *frames, size_t count)
 {
     struct users *users = container_of(socket, struct users, chat);
-    struct chat_message answer = {0};
-    int code = chat_message_decode(&answer, CHAT_ANSWER, frames[count - 1], CHAT_MESSAGE_MAX, NULL);
+    struct chat_message answer = {};
+    int code = chat_message_decode(&answer, CHAT_ANSWER, frames[count - 1], CHAT_MESSAGE_MAX, nullptr);
     struct text reason = refusal_reason(&answer);
 
     bool is_final = code == 0 && !refusal_is_temporary(&answer);
     for (size_t i = 0; is_final && i < users->count; i++) {
         struct user_request *request = users->requests[i];
-        if (request->status == NULL && text_is(answer.request_id, request->invocation.uuid.text)) {
+        if (request->status == nullptr && text_is(answer.request_id, request->invocation.uuid.text)) {
             enum client_status status = answer.status == STATUS_OK ? CLIENT_OK : CLIENT_ERROR;
             complete(request, (struct client_outcome){status, .reason = reason});
         }
@@ -158,7 +157,7 @@ static void name_client(struct user_request *request)
     struct users *users = request->users;
     struct invocation *invocation = &request->invocation;
     const char *user = request->cue.from;
-    bool is_taken = group_find(users->group, user) != NULL || strcmp(user, "lab") == 0;
+    bool is_taken = group_find(users->group, user) != nullptr || strcmp(user, "lab") == 0;
 
     if (users->protocol == USERS_ZMQ && !is_taken) {
         text_copy(invocation->client, sizeof invocation->client, text_of(user));
@@ -197,7 +196,7 @@ void users_request(struct users *users, const struct cue *cue)
 
 static void send_to_chat(struct users *users, struct text body)
 {
-    (void)zmq_socket_send(&users->chat, (struct text[]){text_of(""), body}, 2, NULL);
+    (void)zmq_socket_send(&users->chat, (struct text[]){text_of(""), body}, 2, nullptr);
 }
 
 /* The broker gives requests to the running servers in turn. To reach one of them, the client sends probes
@@ -207,11 +206,11 @@ static void attempt_at_server(struct users *users, struct user_request *request)
     struct board *board = users->board;
     bool has_probed = users->steered == request;
 
-    if (users->steered != NULL && !has_probed) {
+    if (users->steered != nullptr && !has_probed) {
         return; /* another request is probing */
     }
     if (board_is_down(board, request->card)) {
-        users->steered = NULL;
+        users->steered = nullptr;
         return;
     }
     if (has_probed && board->probed == request->card) {
@@ -221,7 +220,7 @@ static void attempt_at_server(struct users *users, struct user_request *request)
             }
         }
         send_to_chat(users, buffer_text(&request->body));
-        users->steered = NULL;
+        users->steered = nullptr;
         request->due_ms = clock_monotonic_ms() + STEERED_RETRY_MS;
     } else if (!has_probed || board->probed != SCENE_NO_CARD ||
                clock_monotonic_ms() >= users->probe_again_ms) {
@@ -242,7 +241,7 @@ static int choose_proposer(struct users *users, const struct user_request *reque
         return request->card;
     }
     const struct member *leader = group_leader(users->group);
-    if (leader == NULL) {
+    if (leader == nullptr) {
         return request->card;
     }
     int card = scene_find_card(board->scene, text_of(leader->name));
@@ -265,7 +264,7 @@ static void attempt(struct users *users, struct user_request *request)
     if (users->protocol == USERS_ZMQ) {
         if (request->card != SCENE_NO_CARD) {
             attempt_at_server(users, request);
-        } else if (users->steered == NULL) {
+        } else if (users->steered == nullptr) {
             request->due_ms = clock_monotonic_ms() + CHAT_RETRY_MS;
             send_to_chat(users, body);
         }
@@ -301,32 +300,32 @@ void users_turn(struct users *users)
     users->board->has_open_write = false;
     for (size_t i = 0; i < users->count; i++) {
         struct user_request *request = users->requests[i];
-        if (request->status == NULL && now_ms >= request->due_ms) {
+        if (request->status == nullptr && now_ms >= request->due_ms) {
             attempt(users, request);
         }
-        users->board->has_open_write |= request->status == NULL && request->invocation.command.is_set;
+        users->board->has_open_write |= request->status == nullptr && request->invocation.command.is_set;
     }
 }
 
 bool users_are_waiting(const struct users *users)
 {
-    return users->count > 0 && users->requests[users->count - 1]->status == NULL;
+    return users->count > 0 && users->requests[users->count - 1]->status == nullptr;
 }
 
 void users_describe(const struct users *users, cJSON *array)
 {
     for (size_t i = 0; i < users->count; i++) {
         const struct user_request *request = users->requests[i];
-        cJSON *object = document_add(array, NULL, cJSON_CreateObject());
+        cJSON *object = document_add(array, nullptr, cJSON_CreateObject());
         document_add_int(object, "card", request->card);
         cJSON_AddStringToObject(object, "client", sender_of(request));
         cJSON_AddStringToObject(object, "kind", request->cue.kind);
         cJSON_AddStringToObject(object, "key", request->cue.key);
         cJSON_AddStringToObject(object, "text", request->cue.text);
-        cJSON_AddStringToObject(object, "status", request->status != NULL ? request->status : "waiting");
-        cJSON_AddStringToObject(object, "reason", request->reason != NULL ? request->reason : "");
+        cJSON_AddStringToObject(object, "status", request->status != nullptr ? request->status : "waiting");
+        cJSON_AddStringToObject(object, "reason", request->reason != nullptr ? request->reason : "");
         cJSON_AddStringToObject(object, "uuid", request->invocation.uuid.text);
-        if (request->read != NULL) {
+        if (request->read != nullptr) {
             cJSON_AddRawToObject(object, "read", request->read);
         }
     }
@@ -402,7 +401,7 @@ struct users *users_open(struct group *group, struct board *board, struct error 
     }
     if (code != 0) {
         users_close(users);
-        return NULL;
+        return nullptr;
     }
     return users;
 }

@@ -8,7 +8,7 @@
 
 struct users;
 
-/* The clients log to clients.jsonl in the group's directory. Returns NULL on failure. */
+/* The clients log to clients.jsonl in the group's directory. Returns nullptr on failure. */
 struct users *users_open(struct group *group, struct board *board, struct error *error);
 
 /* Starts the request of a cue. */

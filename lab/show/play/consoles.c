@@ -26,7 +26,7 @@ static int open_terminal(struct console *console, struct error *error)
 {
     struct terminal_size own = terminal_size(STDOUT_FILENO);
     struct winsize size = {.ws_row = 24, .ws_col = 80};
-    struct termios raw = {0};
+    struct termios raw = {};
 
     if (own.columns > 0) {
         size = (struct winsize){.ws_row = own.rows, .ws_col = own.columns};
@@ -58,7 +58,7 @@ static struct console *add_console(struct consoles *consoles, struct member *mem
 
     console->member = member;
     console->client.on_end = on_client_exit;
-    if (member != NULL) {
+    if (member != nullptr) {
         memcpy(console->name, member->name, sizeof console->name);
     } else {
         snprintf(console->name, sizeof console->name, "client%zu", consoles->count);
@@ -97,7 +97,7 @@ int consoles_open(struct consoles *consoles, struct group *group, struct error *
         return 0;
     }
     for (size_t i = 0; i < count_consoles(group); i++) {
-        struct console *console = add_console(consoles, has_nodes(group) ? &group->members[i] : NULL);
+        struct console *console = add_console(consoles, has_nodes(group) ? &group->members[i] : nullptr);
         if (open_terminal(console, error) != 0) {
             return error->code;
         }
@@ -123,14 +123,14 @@ struct console *consoles_find(const struct consoles *consoles, const struct part
             return &consoles->items[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void consoles_stop(struct consoles *consoles)
 {
     for (size_t i = 0; i < consoles->count; i++) {
         child_signal(&consoles->items[i].client, SIGKILL);
-        for (struct waiting_client *client = consoles->items[i].waiting_clients; client != NULL;
+        for (struct waiting_client *client = consoles->items[i].waiting_clients; client != nullptr;
              client = client->next) {
             child_signal(&client->child, SIGKILL);
         }
@@ -146,7 +146,7 @@ void consoles_free(struct consoles *consoles)
             close(console->slave);
         }
         buffer_free(&console->unshown);
-        while (console->waiting_clients != NULL) {
+        while (console->waiting_clients != nullptr) {
             struct waiting_client *client = console->waiting_clients;
             console->waiting_clients = client->next;
             free(client);
@@ -162,7 +162,7 @@ void consoles_free(struct consoles *consoles)
 static void add_addresses(struct environment *environment, const struct console *console,
                           const struct group *group)
 {
-    struct buffer proposers = {0};
+    struct buffer proposers = {};
 
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
@@ -179,19 +179,19 @@ static void add_addresses(struct environment *environment, const struct console 
     buffer_free(&proposers);
 }
 
-/* `timeout` is NULL for the default. */
+/* `timeout` is nullptr for the default. */
 static int start_client(struct child *client, const struct console *console, struct group *group,
                         const char *timeout, struct error *error)
 {
-    static const char *const withheld[] = {"NODE_ID=", "LOG_", "NET_", NULL};
+    static const char *const withheld[] = {"NODE_ID=", "LOG_", "NET_", nullptr};
     const char *words[CHILD_WORDS_MAX] = {group->program, "client"};
     size_t count = 2;
-    struct environment environment = {0};
+    struct environment environment = {};
 
     if (group->options->wait && group->plan->has_broker) {
         words[count++] = "--wait";
     }
-    if (timeout != NULL) {
+    if (timeout != nullptr) {
         words[count++] = "--timeout";
         words[count++] = timeout;
     }
@@ -232,14 +232,14 @@ int console_type(struct console *console, struct group *group, struct text line,
     bool has_login = part_is_chat(group->plan);
     struct child *reader = is_client ? &console->client : &console->member->child;
 
-    if (console->member != NULL && console->member->exited) {
+    if (console->member != nullptr && console->member->exited) {
         return error_set(error, ERROR_COMMAND, "%s is down: type restart %s", console->name, console->name);
     }
     if (is_client && !has_login && group->hold[0] != '\0') {
         return type_at_waiting_client(console, group, line, error);
     }
     if (is_client && !console->has_client) {
-        if (start_client(&console->client, console, group, NULL, error) != 0) {
+        if (start_client(&console->client, console, group, nullptr, error) != 0) {
             return error->code;
         }
         console->has_client = true;
@@ -259,7 +259,7 @@ bool console_show_answers(struct console *console, struct prompt *prompt, bool w
         buffer_add(&console->unshown, bytes, (size_t)length);
     }
     struct text rest = buffer_text(&console->unshown);
-    while (rest.length > 0 && memchr(rest.bytes, '\n', rest.length) != NULL) {
+    while (rest.length > 0 && memchr(rest.bytes, '\n', rest.length) != nullptr) {
         struct text line = text_take(&rest, '\n');
         prompt_answer(prompt, "%s%.*s\n", label, (int)line.length, line.bytes);
     }

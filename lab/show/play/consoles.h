@@ -10,7 +10,7 @@
 
 struct console {
     char name[32];
-    struct member *member; /* its node; NULL in Paxos and the chat */
+    struct member *member; /* its node; nullptr in Paxos and the chat */
     struct child client;   /* started by the first line */
     bool has_client;
     struct waiting_client *waiting_clients; /* of the commands typed during a hold: a list, owned */
@@ -29,7 +29,7 @@ struct consoles {
  * it before the members start, and call consoles_free in any case. */
 int consoles_open(struct consoles *consoles, struct group *group, struct error *error);
 
-/* Returns NULL if no console has that name. "leader" names node1 in Parte 4. In Paxos it names the only
+/* Returns nullptr if no console has that name. "leader" names node1 in Parte 4. In Paxos it names the only
  * client, which follows the leader. */
 struct console *consoles_find(const struct consoles *consoles, const struct part_plan *plan,
                               struct text name);

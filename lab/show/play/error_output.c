@@ -18,11 +18,11 @@ static void read_member(const struct member *member, off_t *read_to, struct buff
 {
     const size_t limit = lines->length + SHOWN_MAX;
     FILE *file = fopen(member->screen_path, "re");
-    char *bytes = NULL;
+    char *bytes = nullptr;
     size_t capacity = 0;
     ssize_t length;
 
-    if (file == NULL) {
+    if (file == nullptr) {
         return;
     }
     fseeko(file, *read_to, SEEK_SET);
@@ -45,7 +45,7 @@ static void read_member(const struct member *member, off_t *read_to, struct buff
 
 const char *error_output_read(struct error_output *output, const struct group *group)
 {
-    if (output->read_to == NULL) {
+    if (output->read_to == nullptr) {
         output->read_to = memory_new_zeroed(group->count, sizeof *output->read_to);
     }
     buffer_clear(&output->lines);

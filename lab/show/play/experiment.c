@@ -97,8 +97,8 @@ static void write_steps(const struct experiment *experiment, struct buffer *out)
 {
     buffer_add_format(out, "%s\n", _(experiment->aim));
     for (const struct step *step = experiment->steps;
-         step < experiment->steps + STEPS_MAX && step->line != NULL; step++) {
-        if (step->remark == NULL) {
+         step < experiment->steps + STEPS_MAX && step->line != nullptr; step++) {
+        if (step->remark == nullptr) {
             buffer_add_format(out, "  %s\n", step->line);
         } else {
             buffer_add_format(out, "  %-*s%s\n", LINE_COLUMNS, step->line, _(step->remark));
@@ -125,7 +125,7 @@ struct text experiment_without_remark(struct text line)
         for (const struct step *step = experiments[i].steps; step < experiments[i].steps + STEPS_MAX;
              step++) {
             struct text rest = text_trim(line);
-            if (step->remark != NULL && text_skip(&rest, step->line) && text_skip(&rest, "  ") &&
+            if (step->remark != nullptr && text_skip(&rest, step->line) && text_skip(&rest, "  ") &&
                 text_is(text_trim(rest), _(step->remark))) {
                 return text_of(step->line);
             }

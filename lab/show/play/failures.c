@@ -41,7 +41,7 @@ static const char *state_of(struct group *group, const struct member *member)
 /* Prints the label and the names of a list "a,b", on as many lines as they need. */
 static void show_side(struct prompt *prompt, const char *label, struct text names)
 {
-    struct buffer line = {0};
+    struct buffer line = {};
 
     buffer_add_format(&line, "  %s", label);
     int indent = (int)text_width(buffer_text(&line));
@@ -104,7 +104,7 @@ void failures_show_members(struct group *group, struct prompt *prompt)
 {
     for (size_t i = 0; i < group->count; i++) {
         const struct member *member = &group->members[i];
-        bool has_port = group->plan->users != USERS_TYPE && member_settings[member->kind].port != NULL;
+        bool has_port = group->plan->users != USERS_TYPE && member_settings[member->kind].port != nullptr;
         prompt_answer(prompt, "%-12s %-16s %s\n", member->name, has_port ? member->address : "",
                       state_of(group, member));
     }
@@ -115,7 +115,7 @@ void failures_warn_of_sequencer(struct group *group, struct prompt *prompt, cons
 {
     const struct member *sequencer = group_find(group, "sequencer");
 
-    if (sequencer == NULL) {
+    if (sequencer == nullptr) {
         return;
     }
     if (is_down(sequencer)) {
@@ -164,7 +164,7 @@ static int check_member(struct group *group, enum schedule_action action, const 
 {
     const struct member *member = group_find(group, name);
 
-    if (member == NULL) {
+    if (member == nullptr) {
         return error_set(error, ERROR_COMMAND, "there is no member \"%.60s\": type members for the list",
                          name);
     }
@@ -205,7 +205,7 @@ static int find_target(struct group *group, enum schedule_action action, struct 
         return error_set(error, ERROR_COMMAND, "name a member, as in: %s %s", schedule_action_name(action),
                          group->members[group->count - 1].name);
     }
-    if (action != SCHEDULE_PARTITION && strchr(typed, ',') != NULL) {
+    if (action != SCHEDULE_PARTITION && strchr(typed, ',') != nullptr) {
         return error_set(error, ERROR_COMMAND, "%s takes one member at a time", schedule_action_name(action));
     }
     if (!group_resolve(group, typed, target)) {

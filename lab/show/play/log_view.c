@@ -14,7 +14,7 @@ static bool field_is(const struct json_object *event, const char *name, const ch
 {
     const struct json_member *field = json_object_get(event, name);
 
-    return field != NULL && text_is_one_of(field->text, values);
+    return field != nullptr && text_is_one_of(field->text, values);
 }
 
 static bool is_detail(const struct json_object *event)
@@ -28,10 +28,10 @@ static bool is_detail(const struct json_object *event)
     /* The network's faults also hit every heartbeat. Only those that hit a command explain something. */
     if (field_is(event, "level", "info") && field_is(event, "event", "fault")) {
         bool is_listed = field_is(event, "fault", "hold release drop"); /* by transit.h */
-        return json_object_get(event, "command_type") == NULL || is_listed;
+        return json_object_get(event, "command_type") == nullptr || is_listed;
     }
     /* Every Paxos member reports each peer that it lost or found. The lab has already named the cause. */
-    return json_object_get(event, "circuit") != NULL;
+    return json_object_get(event, "circuit") != nullptr;
 }
 
 /* True if a server of the chat sends or receives one of the messages that a post causes. */
@@ -39,7 +39,7 @@ static bool is_step_of_post(const struct log_view *view)
 {
     const struct json_object *event = &view->event;
 
-    if (json_object_get(event, "message_id") == NULL) {
+    if (json_object_get(event, "message_id") == nullptr) {
         return false;
     }
     if (field_is(event, "service", "replicate_ack")) {
@@ -71,7 +71,7 @@ static void write_step(const struct json_object *event, struct buffer *json)
 static void add_line(struct log_view *view, struct text json)
 {
     struct log_screen screen = {.digests_ids = view->digests_ids, .is_excerpt = true};
-    struct log_view_line line = {0};
+    struct log_view_line line = {};
 
     if (!log_screen_add(&screen, json, &line.text)) {
         return;
@@ -91,14 +91,14 @@ void log_view_add(struct log_view *view, struct text json)
         view->skipped++;
         return;
     }
-    if (json_object_read(&view->event, json, NULL) != 0) {
+    if (json_object_read(&view->event, json, nullptr) != 0) {
         return;
     }
     if (field_is(&view->event, "event", "deliver")) {
         view->follows_post = field_is(&view->event, "command_type", "publish message");
     }
     if (is_step_of_post(view)) {
-        struct buffer step = {0};
+        struct buffer step = {};
         write_step(&view->event, &step);
         add_line(view, buffer_text(&step));
         buffer_free(&step);

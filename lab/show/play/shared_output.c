@@ -28,9 +28,9 @@ int shared_output_open(struct shared_output *output, struct group *group, struct
 static const char *find_writer(const struct group *group, struct msghdr *message)
 {
     const struct cmsghdr *header = CMSG_FIRSTHDR(message);
-    struct ucred writer = {0};
+    struct ucred writer = {};
 
-    if (header != NULL) {
+    if (header != nullptr) {
         memcpy(&writer, CMSG_DATA(header), sizeof writer);
     }
     for (size_t i = 0; i < group->count; i++) {

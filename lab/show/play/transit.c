@@ -11,7 +11,7 @@
  * a hold. */
 static bool needs_own_timer(const struct part_plan *plan)
 {
-    return plan->is_short && plan->folder == NULL;
+    return plan->is_short && plan->folder == nullptr;
 }
 
 void transit_open(struct transit *transit, struct group *group)
@@ -105,7 +105,7 @@ static void write_copies(const struct board *board, const struct board_item *fir
     const char *sender =
         first->route.source != SCENE_NO_CARD ? board->scene->cards[first->route.source].name : content->from;
     struct text text = text_without_kind(content);
-    struct buffer line = {0};
+    struct buffer line = {};
 
     buffer_add_format(&line, "  %s", content->kind);
     if (text.length > 0) {
@@ -116,7 +116,7 @@ static void write_copies(const struct board *board, const struct board_item *fir
     }
     buffer_add_format(&line, " from %s to ", sender);
     for (int card = 0; card < board->scene->card_count; card++) {
-        for (const struct board_item *copy = first; copy != NULL; copy = copy->next) {
+        for (const struct board_item *copy = first; copy != nullptr; copy = copy->next) {
             if (copy->card == card && are_copies(first, copy)) {
                 buffer_add_format(&line, "%s ", board->scene->cards[card].name);
             }
@@ -132,7 +132,7 @@ static void write_list(const struct board *board, struct buffer *list)
 {
     unsigned lines = 0;
 
-    for (const struct board_item *item = board->items; item != NULL; item = item->next) {
+    for (const struct board_item *item = board->items; item != nullptr; item = item->next) {
         if (item->place != PLACE_TRANSIT || !is_first_copy(board, item)) {
             continue;
         }
@@ -154,7 +154,7 @@ static void write_list(const struct board *board, struct buffer *list)
 
 void transit_show_news(struct transit *transit, struct prompt *prompt)
 {
-    struct buffer list = {0};
+    struct buffer list = {};
 
     if (is_holding(transit)) {
         write_list(&transit->board, &list);
@@ -168,7 +168,7 @@ void transit_show_news(struct transit *transit, struct prompt *prompt)
 
 void transit_show_help(const struct transit *transit, struct prompt *prompt)
 {
-    if (transit->scene.plan == NULL) {
+    if (transit->scene.plan == nullptr) {
         return;
     }
     prompt_answer(prompt, "%s",
@@ -213,7 +213,7 @@ static int explain_no_message(struct transit *transit, const struct cue *cue, st
     struct cue anywhere = *cue;
 
     anywhere.verb = CUE_LOSE;
-    if (board_find_message(&transit->board, &anywhere) != NULL) {
+    if (board_find_message(&transit->board, &anywhere) != nullptr) {
         return error_set(error, ERROR_COMMAND, "that message cannot cross the partition: type heal");
     }
     buffer_clear(&transit->listed); /* shows the list again */
@@ -226,11 +226,11 @@ static bool move(struct transit *transit, const struct cue *cue, struct error *e
     struct steering *steering = &transit->steering;
     const struct board_item *message = board_find_message(&transit->board, cue);
 
-    if (message == NULL) {
+    if (message == nullptr) {
         explain_no_message(transit, cue, error);
         return false;
     }
-    for (unsigned moved = 0; message != NULL && moved < MOVE_ALL_MAX; moved++) {
+    for (unsigned moved = 0; message != nullptr && moved < MOVE_ALL_MAX; moved++) {
         if (check_running(transit, message->route.holder, error) != 0 ||
             !steering_move(steering, message, cue->verb)) {
             return false;
@@ -238,7 +238,7 @@ static bool move(struct transit *transit, const struct cue *cue, struct error *e
         if (!cue->all) {
             break;
         }
-        if (board_find_message(&transit->board, cue) == NULL && !steering->settle(steering)) {
+        if (board_find_message(&transit->board, cue) == nullptr && !steering->settle(steering)) {
             return false;
         }
         message = board_find_message(&transit->board, cue);
@@ -269,7 +269,7 @@ static int read_action(struct transit *transit, struct text line, struct cue *cu
         return scene_parse_action(&transit->scene, line, cue, error);
     }
     const struct member *follower = group_first_follower(transit->steering.group);
-    if (follower == NULL) {
+    if (follower == nullptr) {
         return error_set(error, ERROR_COMMAND, "no member has that role at the moment");
     }
     *cue = (struct cue){.verb = CUE_TIME, .card = scene_find_card(&transit->scene, text_of(follower->name))};
@@ -292,7 +292,7 @@ int transit_act(struct transit *transit, struct prompt *prompt, struct text line
         return error_set(error, ERROR_COMMAND, "%.*s does not work with the short program of %s",
                          text_precision(verb, 20), verb.bytes, plan->name);
     }
-    if (transit->scene.plan == NULL) {
+    if (transit->scene.plan == nullptr) {
         return error_set(error, ERROR_COMMAND, "messages can be held among at most %d members",
                          SCENE_MEMBERS_MAX);
     }
@@ -306,7 +306,7 @@ int transit_act(struct transit *transit, struct prompt *prompt, struct text line
         buffer_clear(&transit->listed);
         return 0;
     }
-    *error = (struct error){0};
+    *error = (struct error){};
     transit->steering.notice = error;
     if (!perform(transit, &cue, error) && error->code == ERROR_NONE) {
         error_set(error, ERROR_PROCESS, "the members did not carry out this command in time");

@@ -46,7 +46,7 @@ const struct cluster_task *cluster_task_find(const char *name)
             return &tasks[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- a student's functions inside a rule ---- */
@@ -67,7 +67,7 @@ static const char *skip_token(const char *at)
 {
     if (at[0] == '/' && at[1] == '*') {
         const char *end = strstr(at + 2, "*/");
-        return end != NULL ? end + 2 : at + strlen(at);
+        return end != nullptr ? end + 2 : at + strlen(at);
     }
     bool is_literal = *at == '"' || *at == '\'';
     if (!is_literal && *at != '#' && !(at[0] == '/' && at[1] == '/')) {
@@ -85,7 +85,7 @@ static void read_head(struct piece *piece, struct text head)
 {
     const char *parameters = memchr(head.bytes, '(', head.length);
 
-    if (parameters != NULL && text_skip(&head, "static") && !text_contains(head, text_of("="))) {
+    if (parameters != nullptr && text_skip(&head, "static") && !text_contains(head, text_of("="))) {
         struct text before = text_trim((struct text){head.bytes, (size_t)(parameters - head.bytes)});
         piece->name.bytes = before.bytes + before.length;
         while (piece->name.bytes > before.bytes && is_name_byte(piece->name.bytes[-1])) {
@@ -98,19 +98,19 @@ static void read_head(struct piece *piece, struct text head)
 /* Follows the syntax, and not the layout, because a user's editor may have formatted the file. */
 static struct piece read_piece(const char *start)
 {
-    struct piece piece = {0};
-    const char *at = start, *code = NULL;
+    struct piece piece = {};
+    const char *at = start, *code = nullptr;
     int depth = 0;
 
     for (bool is_complete = false; !is_complete && *at != '\0'; at = skip_token(at)) {
-        if (code == NULL && is_name_byte(*at)) {
+        if (code == nullptr && is_name_byte(*at)) {
             code = at;
         }
-        if (*at == '{' && depth == 0 && code != NULL) {
+        if (*at == '{' && depth == 0 && code != nullptr) {
             read_head(&piece, (struct text){code, (size_t)(at - code)});
         }
         depth += (*at == '{') - (*at == '}');
-        is_complete = depth == 0 && strchr("#;}", *at) != NULL;
+        is_complete = depth == 0 && strchr("#;}", *at) != nullptr;
     }
     piece.all = (struct text){start, (size_t)(at - start)};
     return piece;
@@ -121,7 +121,7 @@ static struct piece read_piece(const char *start)
 void cluster_task_source(const struct cluster_task *task, const char *top, const char *solution,
                          struct buffer *out)
 {
-    struct buffer source = {0};
+    struct buffer source = {};
     struct piece piece;
 
     file_read(PATH_OF("%s/%s/%s", top, task->rules, task->file), SOURCE_MAX, &source);

@@ -17,8 +17,8 @@
 static bool is_shipped(const struct task *task, const char *name, const char *path)
 {
     unsigned char hash[SHA256_DIGEST_LENGTH];
-    struct buffer text = {0};
-    struct buffer line = {0};
+    struct buffer text = {};
+    struct buffer line = {};
     bool is_listed = false;
 
     if (file_read(path, SOURCE_MAX, &text) == 0) {
@@ -36,19 +36,19 @@ static bool is_shipped(const struct task *task, const char *name, const char *pa
     return is_listed;
 }
 
-/* Calls `visit` for each file of a copy that a compiler may get. The text is NULL if it cannot be read. */
+/* Calls `visit` for each file of a copy that a compiler may get. The text is nullptr if it cannot be read. */
 static void visit_sources(const char *copy,
                           void (*visit)(const char *path, const struct buffer *text, void *context),
                           void *context)
 {
-    struct dirent **entries = NULL;
-    int count = scandir(copy, &entries, NULL, alphasort);
-    struct buffer text = {0};
+    struct dirent **entries = nullptr;
+    int count = scandir(copy, &entries, nullptr, alphasort);
+    struct buffer text = {};
 
     for (int i = 0; i < count; i++) {
         const char *path = PATH_OF("%s/%s", copy, entries[i]->d_name);
         if (fnmatch("*.[ch]", entries[i]->d_name, 0) == 0) {
-            visit(path, file_read(path, SOURCE_MAX, &text) == 0 ? &text : NULL, context);
+            visit(path, file_read(path, SOURCE_MAX, &text) == 0 ? &text : nullptr, context);
         }
         free(entries[i]);
     }
@@ -58,7 +58,7 @@ static void visit_sources(const char *copy,
 
 static void remove_if_unedited(const char *path, const struct buffer *text, void *task)
 {
-    if (text != NULL && is_shipped(task, basename(path), path)) {
+    if (text != nullptr && is_shipped(task, basename(path), path)) {
         unlink(path);
     }
 }
@@ -66,9 +66,9 @@ static void remove_if_unedited(const char *path, const struct buffer *text, void
 /* An exercise's file has only some functions of the rule. The rule's other functions include it. */
 static bool copy_own_rule(const struct task *task, const char *replaced, const char *path, const char *copy)
 {
-    bool is_partial = task->cluster != NULL && task->is_exercise;
+    bool is_partial = task->cluster != nullptr && task->is_exercise;
     char name[PATH_MAX];
-    struct buffer text = {0};
+    struct buffer text = {};
 
     path_format(name, "%s%s", is_partial ? "own_" : "", replaced);
     bool is_copied = file_read(path, SOURCE_MAX, &text) == 0 &&
@@ -96,14 +96,15 @@ static bool copy_rules(const struct task *task, const char *replaced, const char
     const char *rules = PATH_OF("%s/%s", task->top, task->folder);
 
     /* The file may include headers from its folder. The task's own headers replace their namesakes. */
-    if (path != NULL && !directory_copy(PATH_OF("%.*s.", (int)(basename(path) - path), path), "*.h", copy)) {
+    if (path != nullptr &&
+        !directory_copy(PATH_OF("%.*s.", (int)(basename(path) - path), path), "*.h", copy)) {
         return false;
     }
     if (!copy_sources(rules, copy)) {
         return false;
     }
     visit_sources(copy, remove_if_unedited, (void *)task);
-    if (path == NULL) {
+    if (path == nullptr) {
         return true;
     }
     /* An unedited rule is saved only if the scene would otherwise play an edited one of the sources. */
@@ -114,11 +115,9 @@ static bool copy_rules(const struct task *task, const char *replaced, const char
     return copy_own_rule(task, replaced, path, copy);
 }
 
-static void remember(const char *path, const struct buffer *text, void *context)
+static void remember(const char *, const struct buffer *text, void *)
 {
-    (void)path;
-    (void)context;
-    if (text != NULL) {
+    if (text != nullptr) {
         tried_code_add(buffer_text(text));
     }
 }
@@ -127,15 +126,15 @@ void rule_copy_make(const struct task *task, const char *replaced, const char *p
 {
     const char *copy = PATH_OF("%s.rules", program);
 
-    if (directory_remove(copy, NULL) == 0 && copy_rules(task, replaced, path, copy)) {
+    if (directory_remove(copy, nullptr) == 0 && copy_rules(task, replaced, path, copy)) {
         setenv(TRY_COPY_VARIABLE, copy, 1);
-        visit_sources(copy, remember, NULL);
+        visit_sources(copy, remember, nullptr);
     }
 }
 
 static void list_if_untried(const char *path, const struct buffer *text, void *paths)
 {
-    if (text == NULL || !tried_code_has(buffer_text(text))) {
+    if (text == nullptr || !tried_code_has(buffer_text(text))) {
         arguments_add(paths, LIST_OF(path));
     }
 }

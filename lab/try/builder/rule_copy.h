@@ -8,7 +8,7 @@
 #include "lab/try/builder/try_build.h"
 
 /* Copies the task's edited rules into the folder PROGRAM.rules, and names that in TRY_COPY_VARIABLE. If
- * `path` is not NULL, that file takes the place of the rule `replaced`. Without a copy, the variable stays
+ * `path` is not nullptr, that file takes the place of the rule `replaced`. Without a copy, the variable stays
  * unset. */
 void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program);
 

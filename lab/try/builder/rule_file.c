@@ -50,7 +50,7 @@ static int run_compiler(const struct build *build, struct buffer *diagnostics)
                              .environment = LIST_OF(RULE_ALARM_VARIABLE "=1"),
                              .folder = build->folder,
                              .output = STREAM_DISCARDED,
-                             .errors = diagnostics != NULL ? STREAM_CAPTURED : STREAM_DISCARDED,
+                             .errors = diagnostics != nullptr ? STREAM_CAPTURED : STREAM_DISCARDED,
                              .captured = diagnostics});
 }
 
@@ -59,7 +59,7 @@ static int run_compiler(const struct build *build, struct buffer *diagnostics)
 static bool compiles_with_others(struct build *build)
 {
     arguments_add(&build->recipe.compile, build->recipe.others.items);
-    if (build->recipe.others.count == 0 || run_compiler(build, NULL) != 0) {
+    if (build->recipe.others.count == 0 || run_compiler(build, nullptr) != 0) {
         return false;
     }
     buffer_clear(&build->diagnostics);
@@ -90,13 +90,13 @@ static int build_by_recipe(struct build *build, struct error *error)
 
 static int open_folder(struct build *build, const char *folder, struct error *error)
 {
-    if (realpath(build->path, build->source) == NULL) {
+    if (realpath(build->path, build->source) == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", build->path);
     }
     if (directory_make(folder, "--out", error) != 0) {
         return ERROR_FILE;
     }
-    if (realpath(folder, build->folder) == NULL) {
+    if (realpath(folder, build->folder) == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be written", folder);
     }
     if (strstr(build->source, PATH_OF("%s/", build->folder)) == build->source) {
@@ -113,7 +113,7 @@ static int open_folder(struct build *build, const char *folder, struct error *er
  * that hangs can print its line. */
 static int write_script(const struct build *build, const char *path, struct error *error)
 {
-    struct buffer script = {0};
+    struct buffer script = {};
     int64_t timeout_ms;
 
     if (config_int(RULE_PATIENCE_VARIABLE, 1, INT32_MAX, RULE_PATIENCE_MS, &timeout_ms, error) != 0) {
@@ -151,7 +151,7 @@ int rule_file_build(const char *path, const char *part, const char *folder, char
                     struct error *error)
 {
     struct build build = {.path = path};
-    struct buffer quoted = {0};
+    struct buffer quoted = {};
     const char *script = PATH_OF("%s/start", folder);
     bool is_built = task_find(&build.task, part, error) == 0 && open_folder(&build, folder, error) == 0 &&
                     compile(&build, error) == 0 && write_script(&build, script, error) == 0;

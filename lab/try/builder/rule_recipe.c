@@ -25,14 +25,14 @@ static int copy(const struct build *build, const char *source, const char *first
 {
     const char *target = PATH_OF("%s/%s", build->folder, name);
     char folder[PATH_MAX];
-    struct buffer content = {0};
+    struct buffer content = {};
     char *text = utf8_from_file(source);
 
-    if (text == NULL) {
+    if (text == nullptr) {
         return error_set_errno(build->error, ERROR_FILE, errno, "%s cannot be read", source);
     }
     buffer_add_format(&content, "%s%s", first_words, text);
-    directory_make(path_folder(folder, target), "--out", NULL);
+    directory_make(path_folder(folder, target), "--out", nullptr);
     int number = file_replace(target, buffer_text(&content), 0666);
     buffer_free(&content);
     free(text);
@@ -104,7 +104,7 @@ static void read_package(const char *source, char package[NAME_MAX])
 static const char *folder_of(struct text package, char folder[PATH_MAX])
 {
     path_format(folder, "./%.*s", (int)package.length, package.bytes);
-    for (char *dot = folder + 1; (dot = strchr(dot, '.')) != NULL;) {
+    for (char *dot = folder + 1; (dot = strchr(dot, '.')) != nullptr;) {
         *dot = '/';
     }
     return folder;
@@ -154,7 +154,7 @@ static void copy_neighbour(struct project *project, const char *path)
     char place[PATH_MAX];
     char *source = utf8_from_file(path);
 
-    if (source == NULL) {
+    if (source == nullptr) {
         return;
     }
     read_package(source, package);
@@ -180,8 +180,8 @@ static void copy_folder(struct project *project, const char *folder)
             return;
         }
     }
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, NULL, alphasort);
+    struct dirent **entries = nullptr;
+    int count = scandir(folder, &entries, nullptr, alphasort);
     if (count >= 0) {
         arguments_add(&project->folders, LIST_OF(folder));
     }
@@ -219,13 +219,13 @@ static int copy_project(struct project *project, char place[PATH_MAX])
     char *source = utf8_from_file(path);
     char package[NAME_MAX];
 
-    read_package(source != NULL ? source : "", package);
+    read_package(source != nullptr ? source : "", package);
     place_of(package, path, place);
     find_root(path_folder(project->home, path), package, project->root);
     /* This is the default. copy_neighbour replaces it if it finds the user's Ordem.java in a package. */
     text_copy(project->library_package, sizeof project->library_package, text_of(package));
     copy_folder(project, project->home);
-    copy_named_packages(project, source != NULL ? source : "");
+    copy_named_packages(project, source != nullptr ? source : "");
     arguments_free(&project->folders);
     free(source);
     return copy(project->build, path, "", place);
@@ -268,7 +268,7 @@ int rule_recipe_prepare(struct rule_recipe *recipe, const char *top, const char 
     const char *loop = STRING_OF("while :; do \"$@\"; status=$?; [ $status = %d ] || exit $status; done",
                                  RULE_PROGRAM_RENEW);
 
-    *recipe = (struct rule_recipe){0};
+    *recipe = (struct rule_recipe){};
     arguments_add(&recipe->start, LIST_OF("sh", "-c", loop, "sh"));
     return rule_source_language(path) == RULE_IN_JAVA ? prepare_java(&build) : prepare_python(&build);
 }

@@ -27,8 +27,8 @@ static bool has_file(const char *folder, const char *name)
 
 static bool find_installed(char top[PATH_MAX])
 {
-    return run_program_folder(top, PATH_MAX, NULL) == 0 &&
-           realpath(PATH_OF("%s/../lib/ordem", top), top) != NULL && has_file(top, "common/actions.h");
+    return run_program_folder(top, PATH_MAX, nullptr) == 0 &&
+           realpath(PATH_OF("%s/../lib/ordem", top), top) != nullptr && has_file(top, "common/actions.h");
 }
 
 /* Paxos, the chat, or an exercise about one of their rules. */
@@ -36,7 +36,7 @@ static void describe_cluster_task(struct task *task)
 {
     const struct cluster_task *cluster = task->cluster;
 
-    task->is_exercise = cluster->file != NULL;
+    task->is_exercise = cluster->file != nullptr;
     task->folder = cluster->rules;
     task->rule_file = cluster->file;
     snprintf(task->library, sizeof task->library, "librules-%s.a", cluster->part);
@@ -47,11 +47,11 @@ static void describe_order_task(struct task *task)
 {
     const char *skeleton = PATH_OF("exercises/%s/rule/order.c", task->name);
 
-    task->is_exercise = strchr(task->name, '/') == NULL && has_file(task->top, skeleton);
+    task->is_exercise = strchr(task->name, '/') == nullptr && has_file(task->top, skeleton);
     const char *part = task->is_exercise ? "parte2" : task->name;
     const struct part_plan *plan = part_plan_find(part);
     task->uses_engine = text_is_one_of(text_of(task->name), "election mutual-exclusion");
-    task->folder = plan != NULL ? plan->folder : NULL;
+    task->folder = plan != nullptr ? plan->folder : nullptr;
     task->rule_file = "order.c";
     snprintf(task->library, sizeof task->library, "libtry-%.16s.a", part);
 }
@@ -60,7 +60,7 @@ int task_find(struct task *task, const char *name, struct error *error)
 {
     const struct part_plan *plan = part_plan_find(name);
 
-    if (plan != NULL) {
+    if (plan != nullptr) {
         name = plan->name; /* the user may have typed its folder */
     }
     *task = (struct task){.name = name, .cluster = cluster_task_find(name)};
@@ -69,14 +69,14 @@ int task_find(struct task *task, const char *name, struct error *error)
         return error_set(error, ERROR_CONFIG,
                          "Ordem's files were not found: run this in its sources, or after make install");
     }
-    if (task->cluster != NULL) {
+    if (task->cluster != nullptr) {
         describe_cluster_task(task);
     } else {
         describe_order_task(task);
     }
     if (task->is_exercise) {
         path_format(task->own_rule, "%s/exercises/%s/rule/%s", task->top, name, task->rule_file);
-    } else if (task->cluster == NULL && task->folder != NULL) {
+    } else if (task->cluster == nullptr && task->folder != nullptr) {
         path_format(task->own_rule, "%s/%s/order.c", task->top, task->folder);
     }
     return 0;
@@ -86,12 +86,12 @@ int task_choose_short(struct task *task, struct error *error)
 {
     const struct part_plan *plan = part_plan_find(task->name);
 
-    if (plan == NULL) {
+    if (plan == nullptr) {
         return error_set(error, ERROR_CONFIG, "%.60s has no short program; these parts have one: %s",
                          task->name, part_plan_names());
     }
     task->is_short = true;
-    task->cluster = NULL;
+    task->cluster = nullptr;
     task->folder = part_plan_folder(plan);
     task->rule_file = "short.c";
     path_format(task->own_rule, "%s/%s/short/short.c", task->top, task->folder);
@@ -101,7 +101,7 @@ int task_choose_short(struct task *task, struct error *error)
 
 const char *task_relative_rule(const struct task *task)
 {
-    return task->rule_file != NULL ? task->own_rule + strlen(task->top) + 1 : task->folder;
+    return task->rule_file != nullptr ? task->own_rule + strlen(task->top) + 1 : task->folder;
 }
 
 const char *task_shown_rule(const struct task *task)
@@ -151,7 +151,7 @@ static int run_script(const struct task *task, const char *const *command, struc
     int status = subprocess_run(
         &(struct subprocess){.arguments = command,
                              .output = STREAM_TO_ERRORS,
-                             .errors = task->diagnostics != NULL ? STREAM_CAPTURED : STREAM_INHERITED,
+                             .errors = task->diagnostics != nullptr ? STREAM_CAPTURED : STREAM_INHERITED,
                              .captured = task->diagnostics});
     if (status == NO_COMPILER && program_is_missing_in_image("gcc", error)) {
         return ERROR_PROCESS;
@@ -182,7 +182,7 @@ int task_compile(const struct task *task, const char *how, const char *rule, con
     const char *const *for_part =
         LIST_OF("/bin/sh", PATH_OF("%s/" RULE_SCRIPT, task->top), how, task->folder, rule, program);
 
-    return run_script(task, task->cluster != NULL ? for_cluster : for_part, error);
+    return run_script(task, task->cluster != nullptr ? for_cluster : for_part, error);
 }
 
 int task_compile_short(const struct task *task, const char *file, const char *name, const char *program,

@@ -12,12 +12,12 @@ struct task {
     char top[PATH_MAX]; /* the sources, or the headers and libraries that `make install` has copied */
     bool is_installed, is_exercise, is_short;
     bool uses_engine;                   /* its rule is a separate program, on the course's engine */
-    const struct cluster_task *cluster; /* NULL for parts 1 to 4 and their exercises */
-    const char *folder;                 /* the folder of the rule's headers; NULL if the name is unknown */
-    const char *rule_file;              /* such as "order.c"; NULL for all of Paxos or the chat */
+    const struct cluster_task *cluster; /* nullptr for parts 1 to 4 and their exercises */
+    const char *folder;                 /* the folder of the rule's headers; nullptr if the name is unknown */
+    const char *rule_file;              /* such as "order.c"; nullptr for all of Paxos or the chat */
     char own_rule[PATH_MAX];            /* the part's rule, or the exercise's skeleton */
     char library[32];                   /* the file in build/ that a rule is linked with */
-    struct buffer *diagnostics;         /* gets the compiler's messages; NULL: standard error does */
+    struct buffer *diagnostics;         /* gets the compiler's messages; nullptr: standard error does */
 };
 
 /* Returns ERROR_CONFIG if there are neither sources nor an installed copy. */

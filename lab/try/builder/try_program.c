@@ -27,13 +27,13 @@ static int find_place(const struct task *task, struct rule_choice choice, char p
 {
     char here[PATH_MAX];
     bool has_build = task_has_writable_build(task);
-    const char *folder = has_build && task->cluster == NULL ? PATH_OF("%s/build", task->top) : "runs";
-    const char *suffix = choice.file != NULL ? "-own" : "";
+    const char *folder = has_build && task->cluster == nullptr ? PATH_OF("%s/build", task->top) : "runs";
+    const char *suffix = choice.file != nullptr ? "-own" : "";
 
-    if (has_build && getcwd(here, sizeof here) != NULL && strcmp(here, task->top) == 0) {
+    if (has_build && getcwd(here, sizeof here) != nullptr && strcmp(here, task->top) == 0) {
         folder = "build";
     }
-    if (choice.command != NULL) {
+    if (choice.command != nullptr) {
         suffix = "-program";
     }
     path_format(program, "%s/try-%s%s%s", folder, task->name, task->is_short ? "-short" : "", suffix);
@@ -63,8 +63,8 @@ static void lock_place(const char *program)
 /* True if an edited order.h lies beside the rule. The precompiled node cannot use its `struct order`. */
 static bool has_own_header(const struct task *task, const char *rule)
 {
-    struct buffer own = {0};
-    struct buffer original = {0};
+    struct buffer own = {};
+    struct buffer original = {};
 
     file_read(PATH_OF("%s/%s/order.h", task->top, task->folder), SOURCE_MAX, &original);
     bool differs =
@@ -96,10 +96,10 @@ static int build_cluster(const struct task *task, const char *replaced, const ch
                          struct error *error)
 {
     const char *source_path = PATH_OF("%s.c", program);
-    struct buffer source = {0};
+    struct buffer source = {};
 
     if (access(PATH_OF("%s/%s/%s", task->top, task->folder, replaced), R_OK) != 0 ||
-        strstr(replaced, ".c") == NULL) {
+        strstr(replaced, ".c") == nullptr) {
         return error_set(error, ERROR_CONFIG,
                          "--rule must have the name of the C file in %s that it replaces", task->folder);
     }
@@ -123,7 +123,7 @@ static int build_cluster(const struct task *task, const char *replaced, const ch
 
 static int check_file(const char *path, struct error *error)
 {
-    struct buffer bytes = {0};
+    struct buffer bytes = {};
     bool is_too_large = file_read(path, SOURCE_MAX, &bytes) == EFBIG;
     bool is_utf16 = encoding_is_utf16(buffer_text(&bytes));
 
@@ -146,12 +146,12 @@ static int check_files(const char *rule, struct error *error)
         return ERROR_CONFIG;
     }
     char *source = utf8_from_file(rule);
-    glob_t headers = {0};
+    glob_t headers = {};
     int code = 0;
 
-    glob(PATH_OF("%.*s*.h", (int)(basename(rule) - rule), rule), 0, NULL, &headers);
-    for (size_t i = 0; code == 0 && source != NULL && i < headers.gl_pathc; i++) {
-        if (strstr(source, basename(headers.gl_pathv[i])) != NULL) {
+    glob(PATH_OF("%.*s*.h", (int)(basename(rule) - rule), rule), 0, nullptr, &headers);
+    for (size_t i = 0; code == 0 && source != nullptr && i < headers.gl_pathc; i++) {
+        if (strstr(source, basename(headers.gl_pathv[i])) != nullptr) {
             code = check_file(headers.gl_pathv[i], error);
         }
     }
@@ -170,14 +170,14 @@ static int build_short(const struct task *task, struct rule_choice choice, const
     char here[PATH_MAX];
     struct text relative = text_of(rule);
 
-    if (choice.file == NULL && getcwd(here, sizeof here) != NULL &&
+    if (choice.file == nullptr && getcwd(here, sizeof here) != nullptr &&
         text_skip(&relative, PATH_OF("%s/", here))) {
         rule = relative.bytes;
     }
     if (short_source_check(rule, task->name, error) != 0) {
         return ERROR_CONFIG;
     }
-    const char *name = choice.file != NULL ? choice.file : task_shown_rule(task);
+    const char *name = choice.file != nullptr ? choice.file : task_shown_rule(task);
     return task_compile_short(task, rule, name, program, error);
 }
 
@@ -186,7 +186,7 @@ static int build_for_file(const struct task *task, const char *file, const char 
 {
     char command[PATH_MAX];
 
-    if (task->cluster != NULL || task->is_short) {
+    if (task->cluster != nullptr || task->is_short) {
         return error_set(error, ERROR_CONFIG, "Python and Java can only replace the order.c of parts 1 to 4");
     }
     if (rule_file_build(file, task->name, PATH_OF("%s.built", program), command, error) != 0) {
@@ -200,21 +200,22 @@ static int build_for_file(const struct task *task, const char *file, const char 
 
 static int build(const struct task *task, struct rule_choice choice, const char *program, struct error *error)
 {
-    const char *rule = choice.file != NULL ? choice.file : task->own_rule;
+    const char *rule = choice.file != nullptr ? choice.file : task->own_rule;
     enum rule_language language = rule_source_language(rule);
 
     if (language == RULE_IN_PYTHON || language == RULE_IN_JAVA) {
         return build_for_file(task, rule, program, error);
     }
     char absolute[PATH_MAX];
-    const char *path = realpath(rule, absolute) != NULL ? absolute : rule;
+    const char *path = realpath(rule, absolute) != nullptr ? absolute : rule;
 
-    if (choice.command != NULL) {
+    if (choice.command != nullptr) {
         setenv(RULE_PROGRAM_VARIABLE, choice.command, 1);
         return task_compile_for_program(task, program, error);
     }
-    if (choice.file == NULL && task->rule_file == NULL) { /* all of Paxos or the chat, as in the sources */
-        rule_copy_make(task, NULL, NULL, program);
+    if (choice.file == nullptr &&
+        task->rule_file == nullptr) { /* all of Paxos or the chat, as in the sources */
+        rule_copy_make(task, nullptr, nullptr, program);
         return task_compile(task, "", "", program, error);
     }
     if (access(rule, R_OK) != 0) {
@@ -223,7 +224,7 @@ static int build(const struct task *task, struct rule_choice choice, const char 
     if (task->is_short) {
         return build_short(task, choice, rule, program, error);
     }
-    if (task->cluster != NULL) {
+    if (task->cluster != nullptr) {
         const char *replaced = task->is_exercise ? task->rule_file : basename(rule);
         rule_copy_make(task, replaced, path, program);
         return build_cluster(task, replaced, path, program, error);
@@ -237,9 +238,9 @@ static int build(const struct task *task, struct rule_choice choice, const char 
 int try_program_build(const struct task *task, struct rule_choice choice, char program[PATH_MAX],
                       struct error *error)
 {
-    const char *rule = choice.file != NULL ? choice.file : task->own_rule;
+    const char *rule = choice.file != nullptr ? choice.file : task->own_rule;
 
-    if ((choice.file != NULL || task->is_short) && check_files(rule, error) != 0) {
+    if ((choice.file != nullptr || task->is_short) && check_files(rule, error) != 0) {
         return ERROR_CONFIG;
     }
     if (find_place(task, choice, program, error) != 0) {

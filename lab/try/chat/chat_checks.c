@@ -29,7 +29,7 @@ static bool had_split_brain(const struct chat_world *world)
 /* Checks that the server has each acknowledged request, and no request twice. */
 void chat_check_requests(const struct chat_world *world, const struct chat_server *server)
 {
-    unsigned counts[CHAT_CLIENTS][CHAT_REQUESTS] = {0};
+    unsigned counts[CHAT_CLIENTS][CHAT_REQUESTS] = {};
     struct chat_request request;
 
     for (size_t i = 0; i < server->chat.changes.count; i++) {
@@ -55,7 +55,7 @@ void chat_check_requests(const struct chat_world *world, const struct chat_serve
 /* The server must have the requests of each client in their order. */
 static void check_order(const struct chat_world *world, const struct chat_server *server)
 {
-    unsigned next[CHAT_CLIENTS] = {0};
+    unsigned next[CHAT_CLIENTS] = {};
     struct chat_request request;
 
     for (size_t i = 0; i < server->chat.changes.count; i++) {
@@ -168,7 +168,7 @@ static void check_stands_back(const struct chat_server *server)
 
 void chat_check_end(const struct chat_world *world)
 {
-    const struct chat *expected = world->options.leased ? &world->volume.chat : NULL;
+    const struct chat *expected = world->options.leased ? &world->volume.chat : nullptr;
     const struct chat_server *primary = chat_sole_primary(world);
 
     check_service(world);
@@ -177,11 +177,11 @@ void chat_check_end(const struct chat_world *world)
         if (!server->up || (world->options.leased && !replication_leads(&server->replication))) {
             continue; /* a follower reads the volume when it takes over */
         }
-        if (primary != NULL && !chat_are_linked(world, i, primary->number)) {
+        if (primary != nullptr && !chat_are_linked(world, i, primary->number)) {
             check_stands_back(server);
             continue;
         }
-        if (expected == NULL) {
+        if (expected == nullptr) {
             expected = &server->chat;
         }
         chat_check_requests(world, server);

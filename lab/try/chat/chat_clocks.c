@@ -120,7 +120,7 @@ static void check(struct clock_world *world, const struct berkeley_corrections *
 void chat_clocks_run(uint64_t seed, enum chat_variant variant)
 {
     struct clock_world world;
-    struct berkeley_corrections corrections = {0};
+    struct berkeley_corrections corrections = {};
 
     begin(&world, seed, variant);
     for (unsigned round = 0; round < ROUNDS && !recorder.failed; round++) {

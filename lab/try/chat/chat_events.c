@@ -36,7 +36,7 @@ void chat_enqueue(struct chat_world *world, struct chat_event *event, uint64_t d
 
 void chat_free_events(struct chat_event *events)
 {
-    for (struct chat_event *event = events, *next; event != NULL; event = next) {
+    for (struct chat_event *event = events, *next; event != nullptr; event = next) {
         next = event->next;
         change_list_free(&event->replication.changes.list);
         replication_actions_free(&event->commit.actions);
@@ -89,5 +89,5 @@ void chat_send_replication(struct chat_world *world, unsigned from, struct repli
 {
     chat_send(world, from, action->to,
               &(struct chat_event){.kind = EVENT_REPLICATION, .replication = action->message});
-    action->message = (struct replication_message){0}; /* the event owns it now */
+    action->message = (struct replication_message){}; /* the event owns it now */
 }

@@ -17,7 +17,7 @@ static bool may_be_cut(const struct chat_world *world, const struct chat_server 
     if (world->options.majority) {
         return true;
     }
-    if (world->options.leased || world->reference_down || primary == NULL ||
+    if (world->options.leased || world->reference_down || primary == nullptr ||
         primary->number >= server->number) {
         return false;
     }
@@ -128,7 +128,7 @@ static void wake(struct chat_world *world, struct chat_server *server)
     bool tick_first = chat_once_in(world, 2);
 
     server->paused = false;
-    while (server->inbox != NULL) {
+    while (server->inbox != nullptr) {
         struct chat_event *event = server->inbox;
         DL_DELETE(server->inbox, event);
         bool comes_last = event->kind == EVENT_TICK && !tick_first;
@@ -139,12 +139,12 @@ static void wake(struct chat_world *world, struct chat_server *server)
 /* A message to a server that is down waits at its sender, and is lost if that server crashes, too. */
 static void drop_orphans(const struct chat_world *world, struct chat_server *server)
 {
-    for (struct chat_event *event = server->inbox, *next; event != NULL; event = next) {
+    for (struct chat_event *event = server->inbox, *next; event != nullptr; event = next) {
         next = event->next;
         if (chat_is_server(event->from) &&
             event->sender_incarnation != world->servers[event->from].incarnation) {
             DL_DELETE(server->inbox, event);
-            event->next = NULL;
+            event->next = nullptr;
             chat_free_events(event);
         }
     }
@@ -200,7 +200,7 @@ void chat_heal(struct chat_world *world)
     }
     const struct chat_server *primary = chat_sole_primary(world);
     bool has_other_plan = chat_may_have_two_primaries(world) || world->options.lasting != LASTING_NONE;
-    if (world->options.calm || has_other_plan || !chat_once_in(world, 2) || primary == NULL) {
+    if (world->options.calm || has_other_plan || !chat_once_in(world, 2) || primary == nullptr) {
         return;
     }
     bool is_replaceable =

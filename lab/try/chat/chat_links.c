@@ -30,7 +30,7 @@ bool chat_misses_broker(const struct chat_world *world, unsigned server)
  * sockets, and from the greetings of its peers. */
 struct fitness_links chat_describe_links(const struct chat_world *world, const struct chat_server *server)
 {
-    struct fitness_links links = {0};
+    struct fitness_links links = {};
 
     for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *peer = &world->servers[i];

@@ -37,7 +37,7 @@ static void start_replication(struct chat_world *world, struct chat_server *serv
 static void handle_coordination(struct chat_world *world, struct chat_server *server,
                                 const struct coordination_message *message)
 {
-    struct coordinations list = {0};
+    struct coordinations list = {};
     uint64_t now_ms = chat_local_ms(world, server);
 
     if (world->options.leased) {
@@ -52,7 +52,7 @@ static void do_coordination(struct chat_world *world, struct chat_server *server
 {
     for (size_t i = 0; i < list->count && server->up && !server->full; i++) {
         const struct coordination *action = &list->items[i];
-        struct replication_actions actions = {0};
+        struct replication_actions actions = {};
         switch (action->type) {
         case COORDINATION_SEND:
             chat_send(world, server->number, action->to,
@@ -232,7 +232,7 @@ static void record_copy(const struct chat_world *world, const struct chat_server
 static void handle_replication(struct chat_world *world, struct chat_server *server,
                                const struct chat_event *event)
 {
-    struct replication_actions actions = {0};
+    struct replication_actions actions = {};
     struct replication_message message = event->replication; /* the event still owns the changes */
 
     if (world->options.variant == CHAT_SKIPS_FETCH && message.type == MESSAGE_ANSWER) {
@@ -262,9 +262,9 @@ static void handle_replication(struct chat_world *world, struct chat_server *ser
 
 static void submit(struct chat_world *world, struct chat_server *server, const struct chat_request *request)
 {
-    struct replication_actions actions = {0};
+    struct replication_actions actions = {};
     struct change *change = chat_request_change(world, request);
-    int code = replication_submit(&server->replication, change, &actions, NULL);
+    int code = replication_submit(&server->replication, change, &actions, nullptr);
 
     RECORD(RECORD_MESSAGE, _("server%u gets request %u of client%u"), server->number, request->number,
            request->client);
@@ -321,8 +321,8 @@ static void tick_candidacy(struct chat_world *world, struct chat_server *server,
 
 static void tick(struct chat_world *world, struct chat_server *server)
 {
-    struct coordinations list = {0};
-    struct replication_actions actions = {0};
+    struct coordinations list = {};
+    struct replication_actions actions = {};
     uint64_t now_ms = chat_local_ms(world, server);
 
     if (world->options.leased) {
@@ -337,7 +337,7 @@ static void tick(struct chat_world *world, struct chat_server *server)
         if (world->options.variant == CHAT_RECORDS_IDLE && server->replication.as_primary.idle) {
             const struct change no_write = {.type = CHANGE_IN_SYNC_SET,
                                             .request_id = text_of("ffffffff-0000-4000-8000-000000000000")};
-            (void)replication_submit(&server->replication, &no_write, &actions, NULL);
+            (void)replication_submit(&server->replication, &no_write, &actions, nullptr);
         }
         do_replication(world, server, &actions);
     }

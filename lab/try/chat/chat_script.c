@@ -37,7 +37,7 @@ static void take_step(struct chat_world *world, struct cluster_step step)
 {
     struct chat_server *server = &world->servers[1 + step.to % world->options.servers];
     const struct chat_server *primary = chat_sole_primary(world);
-    bool can_post = primary != NULL && world->clients[0].number == world->clients[0].requests;
+    bool can_post = primary != nullptr && world->clients[0].number == world->clients[0].requests;
 
     if ((step.kind == DO_POST || step.kind == DO_POST_TWICE) && can_post) {
         world->repeats_requests = step.kind == DO_POST_TWICE;

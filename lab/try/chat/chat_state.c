@@ -42,17 +42,17 @@ bool chat_any_server_is_cut(const struct chat_world *world)
     return cut;
 }
 
-/* Returns the primary, or NULL if another running server also leads or is taking over. */
+/* Returns the primary, or nullptr if another running server also leads or is taking over. */
 const struct chat_server *chat_sole_primary(const struct chat_world *world)
 {
-    const struct chat_server *leader = NULL;
+    const struct chat_server *leader = nullptr;
 
     for (unsigned i = 1; i <= world->options.servers; i++) {
         const struct chat_server *server = &world->servers[i];
         if (chat_server_runs(server) && server->replication.role != ROLE_BACKUP) {
-            if (leader != NULL || !replication_leads(&server->replication) ||
+            if (leader != nullptr || !replication_leads(&server->replication) ||
                 server->replication.epoch < world->last_epoch) {
-                return NULL;
+                return nullptr;
             }
             leader = server;
         }

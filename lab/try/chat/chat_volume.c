@@ -40,7 +40,7 @@ void chat_volume_commit(struct chat_world *world, struct chat_server *server,
     if (list->count > 0) {
         chat_send(world, server->number, CHAT_VOLUME, &event);
     }
-    *list = (struct replication_actions){0};
+    *list = (struct replication_actions){};
 }
 
 static void store(struct chat_world *world, const struct chat_event *event, struct change *change)
@@ -70,7 +70,7 @@ static void handle_commit(struct chat_world *world, struct chat_event *event)
             }
         }
         answer = (struct chat_event){.kind = EVENT_COMMIT, .commit = event->commit};
-        *actions = (struct replication_actions){0};
+        *actions = (struct replication_actions){};
     }
     chat_send(world, CHAT_VOLUME, event->from, &answer)->incarnation = event->incarnation;
 }

@@ -27,7 +27,7 @@ static bool is_cut(const struct chat_world *world, unsigned from, unsigned to)
  * servers until a restart. */
 static bool deliver(struct chat_world *world, struct chat_event *event)
 {
-    struct chat_server *server = chat_is_server(event->to) ? &world->servers[event->to] : NULL;
+    struct chat_server *server = chat_is_server(event->to) ? &world->servers[event->to] : nullptr;
 
     if (event->clock > 0) {
         bool is_down = chat_link_is_down(world, event->from, event->to);
@@ -41,7 +41,7 @@ static bool deliver(struct chat_world *world, struct chat_event *event)
         chat_check_lamport(world, event);
         event->clock = 0;
     }
-    if (server == NULL) {
+    if (server == nullptr) {
         chat_handle(world, event);
         return true;
     }
@@ -78,7 +78,7 @@ static void run_event(struct chat_world *world, struct chat_event *event)
     } else if (event->kind == EVENT_RETURN && world->faulty) {
         chat_bring_back(world, &world->servers[event->from]);
     }
-    event->next = NULL;
+    event->next = nullptr;
     chat_free_events(event);
 }
 
@@ -86,10 +86,10 @@ void chat_run_for(struct chat_world *world, uint64_t time_ms)
 {
     uint64_t end_ms = world->now_ms + time_ms;
 
-    while (!recorder.failed && world->events != NULL && world->now_ms < end_ms) {
+    while (!recorder.failed && world->events != nullptr && world->now_ms < end_ms) {
         struct chat_event *event = world->events;
         /* Events run in the order of time. */
-        assert(event->next == NULL || event->at_ms <= event->next->at_ms);
+        assert(event->next == nullptr || event->at_ms <= event->next->at_ms);
         DL_DELETE(world->events, event);
         if (event->at_ms > world->now_ms) { /* a stall may have moved the clock past this event */
             world->now_ms = event->at_ms;
@@ -148,7 +148,7 @@ static void add_server(struct chat_world *world, unsigned number, bool starts_la
     server->timeout_ms = choose_timeout(world, CHAT_TIMEOUT_MS, 2);
     server->patience_ms = choose_timeout(world, CHAT_PATIENCE_MS, 2);
     snprintf(server->name, sizeof server->name, "server%u", number);
-    reference_register(&world->reference, text_of(server->name), NULL);
+    reference_register(&world->reference, text_of(server->name), nullptr);
     if (starts_late) {
         chat_return_later(world, server, random_below(&world->random, 5 * CHAT_PATIENCE_MS));
     } else {
@@ -213,7 +213,7 @@ static bool is_catching_up(const struct chat_world *world)
 static bool all_are_in_sync(const struct chat_world *world)
 {
     const struct chat_server *primary = chat_sole_primary(world);
-    bool all = primary != NULL && primary->number == 1;
+    bool all = primary != nullptr && primary->number == 1;
 
     for (unsigned i = 2; i <= world->options.servers && all; i++) {
         all = primary->replication.as_primary.members[i].state == MEMBER_IN_SYNC &&

@@ -135,7 +135,7 @@ struct chat_event {
     struct coordination on_lock;            /* EVENT_LOCK: the read or the swap */
     struct chat_commit commit;
     struct chat_request request;
-    struct change *change; /* a reference, or NULL */
+    struct change *change; /* a reference, or nullptr */
 };
 
 struct chat_server {
@@ -151,7 +151,7 @@ struct chat_server {
     struct chat_event *inbox; /* the events that wait until it runs again */
     struct change_list disk;
     int64_t promised;        /* the epoch on its disk */
-    struct change *idle_set; /* on its disk; a reference, or NULL */
+    struct change *idle_set; /* on its disk; a reference, or nullptr */
     struct chat chat;
     struct candidacy candidacy;
     struct lease lease;

@@ -63,7 +63,7 @@ static void record(const struct recorder_item *item)
     if (recorder.on) {
         *memory_add(recorded.items, recorded.count, recorded.capacity) = *item;
         recorded.items[recorded.count - 1].moment = recorded.count - 1;
-        if (recorder.echo != NULL && !item->is_action) {
+        if (recorder.echo != nullptr && !item->is_action) {
             fprintf(recorder.echo, "    %s\n", line_of(item));
         }
     }
@@ -224,7 +224,7 @@ static bool join(struct recorder_item *line, const struct recorder_item *item)
 
 static bool is_named_in_finding(const char *member)
 {
-    return member[0] != '\0' && strstr(recorder.finding, member) != NULL;
+    return member[0] != '\0' && strstr(recorder.finding, member) != nullptr;
 }
 
 /* Evidence is shown only if the finding names its member, and only once if that member sends one answer to
@@ -374,7 +374,7 @@ static void draw_item(struct diagram *diagram, const struct recorder_item *item)
     } else if (item->from[0] != '\0') {
         diagram_mark(diagram, item->from, item->mark, item->text + strlen(item->from));
     } else {
-        diagram_mark(diagram, NULL, DIAGRAM_EVENT, item->text);
+        diagram_mark(diagram, nullptr, DIAGRAM_EVENT, item->text);
     }
     if (item->is_cited || item->level == RECORD_EVIDENCE) {
         diagram_cite(diagram);
@@ -399,8 +399,8 @@ static void draw_lines(struct diagram *diagram)
 void recorder_add_picture(struct buffer *out, const char *title, const char *legend)
 {
     struct diagram diagram = {.events_max = PICTURE_ROWS};
-    struct buffer heading = {0};
-    struct buffer paragraph = {0};
+    struct buffer heading = {};
+    struct buffer paragraph = {};
 
     select_lines(PICTURE);
     add_columns(&diagram);
@@ -420,7 +420,7 @@ void recorder_add_picture(struct buffer *out, const char *title, const char *leg
 
 void recorder_add_scene(struct buffer *out)
 {
-    struct buffer actions = {0};
+    struct buffer actions = {};
 
     for (size_t i = 0; i < recorded.count; i++) {
         const struct recorder_item *item = &recorded.items[i];

@@ -90,7 +90,7 @@ static unsigned run_current(unsigned fatal, bool recorded)
     bool shrinks = share->current.replays && !is_script(&share->current);
     unsigned seconds = shrinks ? LONG_SECONDS : search->limits->run_s;
 
-    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = seconds}, NULL);
+    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = seconds}, nullptr);
     recorder.tolerated = is_script(&share->current) ? ~fatal : 0;
     recorder_begin(recorded);
     return search->engine->run(&share->current);
@@ -258,8 +258,8 @@ static bool may_go_on(void)
 /* A smaller TRY_RUNS leaves out the last runs of each stage. */
 static uint64_t runs_of_stage(unsigned stage)
 {
-    const char *wanted = config_text(TRY_RUNS_VARIABLE, NULL);
-    uint64_t effort = wanted != NULL ? strtoull(wanted, NULL, 10) : USUAL_RUNS;
+    const char *wanted = config_text(TRY_RUNS_VARIABLE, nullptr);
+    uint64_t effort = wanted != nullptr ? strtoull(wanted, nullptr, 10) : USUAL_RUNS;
 
     return search->engine->runs[stage] * effort / USUAL_RUNS;
 }
@@ -312,7 +312,7 @@ static void save_smallest(unsigned property)
     const struct cluster_property *about = &search->task->properties[property];
     struct property_result *result = &search->sum.of[property];
     const char *copy = getenv(TRY_COPY_VARIABLE);
-    struct buffer text = {0};
+    struct buffer text = {};
 
     reorder(result, property);
     if (!violates(&result->smallest, property, true)) {
@@ -326,11 +326,11 @@ static void save_smallest(unsigned property)
     buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);
     save(about->name, ".steps", &text);
     recorder_add_picture(&text, _(about->title),
-                         search->engine->legend != NULL ? _(search->engine->legend) : "");
+                         search->engine->legend != nullptr ? _(search->engine->legend) : "");
     save(about->name, ".html", &text);
     unlink(cluster_saved_path(search, about->name, ".scene"));
-    directory_remove(cluster_saved_path(search, about->name, ".rules"), NULL);
-    if (cluster_scene_obstacle(search, property) == NULL && copy != NULL &&
+    directory_remove(cluster_saved_path(search, about->name, ".rules"), nullptr);
+    if (cluster_scene_obstacle(search, property) == nullptr && copy != nullptr &&
         directory_copy(copy, "*", cluster_saved_path(search, about->name, ".rules"))) {
         buffer_add_format(&text, "title ✗ %s\n%s\n", _(about->title), search->engine->scene_head);
         buffer_add_format(&text, "version " ORDEM_VERSION "\nrule %s.rules\n", about->name);
@@ -363,7 +363,7 @@ static void save_share(unsigned number)
 /* Returns false if no run is saved under this name. */
 static bool read_saved(const char *name, struct cluster_run *run)
 {
-    struct buffer saved = {0};
+    struct buffer saved = {};
     bool is_whole = file_read(cluster_saved_path(search, name, ".steps"), sizeof *run, &saved) == 0 &&
                     saved.length == sizeof *run;
 
@@ -401,7 +401,7 @@ static void repeat_saved(unsigned number)
 
 static void print_obstacle(const char *reason)
 {
-    struct buffer lines = {0};
+    struct buffer lines = {};
 
     wrap_paragraph(&lines, "lab: ", reason);
     fputs(buffer_string(&lines), stderr);
@@ -451,13 +451,12 @@ static pid_t start_child(void (*job)(unsigned), unsigned number, const char *out
 
 static void echo_events(void)
 {
-    setvbuf(stdout, NULL, _IONBF, 0);
+    setvbuf(stdout, nullptr, _IONBF, 0);
     recorder.echo = stdout;
 }
 
-static void repeat_crash(unsigned number)
+static void repeat_crash(unsigned)
 {
-    (void)number;
     echo_events();
     share->current.replays = is_script(&share->current);
     run_current(0, true);
@@ -473,7 +472,7 @@ static void report_crash(unsigned number, int status)
     pid_t child = start_child(repeat_crash, number, path);
 
     if (child > 0) {
-        waitpid(child, NULL, 0);
+        waitpid(child, nullptr, 0);
     }
     if (obstacle[0] != '\0') {
         memcpy(search->sum.obstacle, obstacle, sizeof search->sum.obstacle);
@@ -510,7 +509,7 @@ static bool await_child(pid_t child, int *status)
     if (child < 0) {
         return false;
     }
-    if (search->progress_label == NULL || !isatty(STDERR_FILENO)) {
+    if (search->progress_label == nullptr || !isatty(STDERR_FILENO)) {
         return waitpid(child, status, 0) > 0;
     }
     while (waitpid(child, status, WNOHANG) == 0) {
@@ -539,7 +538,7 @@ static bool run_shares(void (*job)(unsigned))
     for (unsigned i = finished + 1; i < SHARES; i++) {
         if (children[i] > 0) {
             kill(children[i], SIGKILL);
-            waitpid(children[i], NULL, 0);
+            waitpid(children[i], nullptr, 0);
         }
     }
     if (finished < SHARES) {
@@ -551,7 +550,7 @@ static bool run_shares(void (*job)(unsigned))
 struct cluster_search *cluster_search_new(struct cluster_search settings)
 {
     struct cluster_search *shared =
-        mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     if (shared == MAP_FAILED) {
         memory_exhausted();
@@ -645,7 +644,7 @@ int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, 
     enum { TASK = 1, FORM, RULE, SEED, VARIANT }; /* the positions of the arguments */
 
     words_open();
-    if (argc <= SEED || cluster_task_find(argv[TASK]) == NULL) {
+    if (argc <= SEED || cluster_task_find(argv[TASK]) == nullptr) {
         fprintf(stderr, _("%s is started by lab try\n"), argv[0]);
         return OUTCOME_UNKNOWN;
     }
@@ -661,8 +660,8 @@ int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, 
                                 .limits = &limits_for_rules,
                                 .program = argv[0],
                                 .rule = argv[RULE],
-                                .seed = strtoull(argv[SEED], NULL, 10),
-                                .variant = argc > VARIANT ? strtoul(argv[VARIANT], NULL, 10) : 0,
+                                .seed = strtoull(argv[SEED], nullptr, 10),
+                                .variant = argc > VARIANT ? strtoul(argv[VARIANT], nullptr, 10) : 0,
                                 .stops_at_first = strcmp(argv[FORM], "--status") == 0});
     if (strncmp(argv[FORM], TRY_AGAIN_OPTION, strlen(TRY_AGAIN_OPTION)) == 0) {
         return cluster_search_again(search, argv[FORM] + strlen(TRY_AGAIN_OPTION));

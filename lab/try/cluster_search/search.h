@@ -46,7 +46,7 @@ struct cluster_search {
     const struct cluster_task *task;
     const struct search_limits *limits;
     const char *program, *rule;
-    const char *progress_label; /* NULL for no progress bar */
+    const char *progress_label; /* nullptr for no progress bar */
     uint64_t seed;
     unsigned variant;
     bool stops_at_first;
@@ -69,7 +69,7 @@ int cluster_search_again(struct cluster_search *search, const char *name);
 /* The path of a saved file. It is valid until the next call. */
 const char *cluster_saved_path(const struct cluster_search *search, const char *name, const char *extension);
 
-/* Returns why the smallest run has no scene, or NULL if it has one. */
+/* Returns why the smallest run has no scene, or nullptr if it has one. */
 const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned property);
 
 /* Chooses the violation to show. Returns CLUSTER_PROPERTIES if there is none. */
@@ -82,8 +82,8 @@ void cluster_print_held(struct try_counts counts);
 void cluster_print_command(FILE *out, const struct cluster_search *search, const char *label,
                            const char *options);
 
-/* Prints the trace of the smallest run, and where to see more. `legend` may be NULL. `again` has the options
- * that repeat it. The trace becomes the screen's steps, and the legend its details. */
+/* Prints the trace of the smallest run, and where to see more. `legend` may be nullptr. `again` has the
+ * options that repeat it. The trace becomes the screen's steps, and the legend its details. */
 void cluster_print_smallest(struct screen *screen, const struct cluster_search *search, unsigned property,
                             const char *title, const char *legend, const char *again);
 

@@ -24,7 +24,7 @@ const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned
         return _("lab live cannot repeat the faults and the timing of this run");
     }
     bool is_visible = (search->engine->scene_properties & 1U << property) != 0;
-    return is_visible ? NULL : _("lab live cannot show this violation");
+    return is_visible ? nullptr : _("lab live cannot show this violation");
 }
 
 /* Prefers the earlier stage, and then the shorter trace. Traces that are shown in full count as equal. */
@@ -77,7 +77,7 @@ void cluster_print_smallest(struct screen *screen, const struct cluster_search *
 {
     const struct property_result *result = &search->sum.of[property];
     const char *name = search->task->properties[property].name;
-    struct buffer finding = {0};
+    struct buffer finding = {};
     FILE *out = screen->out;
 
     wrap_paragraph(&finding, "  ✗ ", STRING_OF("%s.", result->finding));
@@ -87,7 +87,7 @@ void cluster_print_smallest(struct screen *screen, const struct cluster_search *
     screen->steps.end = screen_offset(screen);
     fprintf(out, "%s\n", buffer_string(&finding));
     buffer_free(&finding);
-    if (legend != NULL) {
+    if (legend != nullptr) {
         screen->details.start = screen_offset(screen);
         fprintf(out, "  %s\n", legend);
         screen->details.end = screen_offset(screen);
@@ -104,7 +104,7 @@ void cluster_add_smallest(const struct cluster_search *search, unsigned property
     cJSON_AddStringToObject(item, "story", result->finding);
     cJSON_AddStringToObject(item, "run", result->trace);
     cJSON_AddStringToObject(item, "picture", cluster_saved_path(search, name, ".html"));
-    if (cluster_scene_obstacle(search, property) == NULL) {
+    if (cluster_scene_obstacle(search, property) == nullptr) {
         cJSON_AddStringToObject(item, "scene", cluster_saved_path(search, name, ".scene"));
     }
 }
@@ -115,12 +115,12 @@ static void print_violation(const struct cluster_search *search, unsigned proper
 {
     const struct cluster_property *about = &search->task->properties[property];
     const char *lab = config_text(TRY_LAB_VARIABLE, "lab");
-    const char *legend = search->engine->legend != NULL ? _(search->engine->legend) : NULL;
+    const char *legend = search->engine->legend != nullptr ? _(search->engine->legend) : nullptr;
 
     cluster_print_smallest(&(struct screen){.out = stdout}, search, property, _(about->title), legend,
                            STRING_OF("--again %s", about->name));
-    if (cluster_scene_obstacle(search, property) == NULL) {
-        struct buffer scene = {0};
+    if (cluster_scene_obstacle(search, property) == nullptr) {
+        struct buffer scene = {};
         argument_quote(cluster_saved_path(search, about->name, ".scene"), &scene);
         printf(_("  Scene:     %s live %s\n"), program_lab_for_live(lab), buffer_string(&scene));
         buffer_free(&scene);

@@ -67,7 +67,7 @@ static const char *find_verb(const struct trace_line *line)
             return _(verbs[i].verb);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void add_message(const struct trace_line *line, struct buffer *out)
@@ -96,7 +96,7 @@ static void add_message(const struct trace_line *line, struct buffer *out)
 
 static void describe(struct trace_line *line)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     if (is_event(line, "recover") && strcmp(line->from, "disk") == 0) {
         buffer_add_format(&out, _("reads its disk, up to number %s"), line->seq);
@@ -106,7 +106,7 @@ static void describe(struct trace_line *line)
         buffer_add_format(&out, _("asks for the commands from number %s on"), line->seq);
     } else if (line->warning[0] != '\0') {
         buffer_add_format(&out, _("discards a message: %s"), _(line->warning));
-    } else if (find_verb(line) != NULL) {
+    } else if (find_verb(line) != nullptr) {
         buffer_add_string(&out, find_verb(line));
         add_message(line, &out);
     }
@@ -119,7 +119,7 @@ static void copy_field(const struct json_object *object, const char *name, char 
 {
     const struct json_member *member = json_object_value(object, name);
 
-    if (member != NULL) {
+    if (member != nullptr) {
         text_copy(out, size, text_cut(member->text, size - 1));
         text_make_printable(out);
     }
@@ -135,19 +135,19 @@ static uint64_t hash_message(const struct json_object *object)
 
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         const struct json_member *member = json_object_value(object, names[i]);
-        hash = random_mix(hash, member != NULL ? random_hash(member->text) : 0);
+        hash = random_mix(hash, member != nullptr ? random_hash(member->text) : 0);
     }
     return hash;
 }
 
 static struct trace_line read_line(struct text text)
 {
-    struct json_object object = {0};
-    struct trace_line line = {0};
+    struct json_object object = {};
+    struct trace_line line = {};
     char type[8] = "";
     char time[CLOCK_TEXT_LENGTH + 1] = "";
 
-    json_object_read(&object, text, NULL);
+    json_object_read(&object, text, nullptr);
 
     /* Where two fields have one destination, the second wins: an event of the lab is about its target. */
     COPY_FIELD(&object, "ts", time);
@@ -254,7 +254,7 @@ static bool joins_late(const struct trace *trace, const struct trace_line *line)
 /* Leaves out the start of the processes, the line after "duplicate", and repeated requests. */
 static struct trace read_trace(struct text log)
 {
-    struct trace trace = {0};
+    struct trace trace = {};
     bool follows_duplicate = false;
 
     while (log.length > 0) {
@@ -383,7 +383,7 @@ void log_trace_print(struct text log, const struct history *history, const struc
                      size_t most, const struct page *page)
 {
     struct trace trace = read_trace(log);
-    size_t left = verdict != NULL ? shorten(&trace, history, verdict, most) : trace.count;
+    size_t left = verdict != nullptr ? shorten(&trace, history, verdict, most) : trace.count;
     size_t excess = left > most ? left - most + 1 : 0;
     bool shows_repeat = false;
 
@@ -443,7 +443,7 @@ bool log_trace_add_scene(const struct try_task *task, enum guarantee broken, str
 {
     const char *file = getenv(TRY_FILE_VARIABLE);
     struct trace trace = read_trace(log);
-    bool has_own_header = file != NULL && getenv(RULE_PROGRAM_VARIABLE) != NULL;
+    bool has_own_header = file != nullptr && getenv(RULE_PROGRAM_VARIABLE) != nullptr;
     bool possible = !has_own_header; /* lab live cannot compile such a rule */
     unsigned steps = 0;
 

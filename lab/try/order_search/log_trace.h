@@ -8,7 +8,8 @@
 /* Prints one log line as a sentence. Events without a sentence print nothing. */
 void log_trace_print_line(struct text line, FILE *out);
 
-/* Prints at most `most` lines that explain the verdict, or the last lines of the run if `verdict` is NULL. */
+/* Prints at most `most` lines that explain the verdict, or the last lines of the run if `verdict` is nullptr.
+ */
 void log_trace_print(struct text log, const struct history *history, const struct verdict *verdict,
                      size_t most, const struct page *page);
 

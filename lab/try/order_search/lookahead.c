@@ -4,24 +4,23 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #define WORKERS_MAX 7
 
-/* The list and the results are in shared memory. `list` is NULL if there are no workers. */
+/* The list and the results are in shared memory. `list` is nullptr if there are no workers. */
 static struct lookahead {
     atomic_llong front; /* the item that the caller computes */
     atomic_llong back;  /* the workers have taken all items from this one on */
     atomic_bool ready[];
-} * list;
+} *list;
 
 static char *results;
 static size_t result_size;
 
-static _Noreturn void work(void (*compute)(void *context, size_t index, void *result), void *context)
+[[noreturn]] static void work(void (*compute)(void *context, size_t index, void *result), void *context)
 {
     int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
 
@@ -37,7 +36,7 @@ static _Noreturn void work(void (*compute)(void *context, size_t index, void *re
 
 static void *map_shared(size_t size)
 {
-    return mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    return mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 }
 
 void lookahead_start(size_t count, size_t size, void (*compute)(void *context, size_t index, void *result),
@@ -62,9 +61,9 @@ void lookahead_start(size_t count, size_t size, void (*compute)(void *context, s
 
 const void *lookahead_take(size_t index)
 {
-    if (list == NULL) {
-        return NULL;
+    if (list == nullptr) {
+        return nullptr;
     }
     list->front = (long long)index;
-    return list->ready[index] ? results + index * result_size : NULL;
+    return list->ready[index] ? results + index * result_size : nullptr;
 }

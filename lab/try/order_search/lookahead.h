@@ -13,8 +13,8 @@
 void lookahead_start(size_t count, size_t size, void (*compute)(void *context, size_t index, void *result),
                      void *context);
 
-/* Returns the result of this item, or NULL if no worker has computed it. The workers then skip all items up
- * to this one. */
+/* Returns the result of this item, or nullptr if no worker has computed it. The workers then skip all items
+ * up to this one. */
 const void *lookahead_take(size_t index);
 
 #endif

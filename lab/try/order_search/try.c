@@ -31,7 +31,7 @@
 /* The positions of the arguments. */
 enum { ARGUMENT_FORM = 1, ARGUMENT_RULE, ARGUMENT_SEED };
 
-static _Noreturn void search_and_answer(struct search *search, bool json, int errors)
+[[noreturn]] static void search_and_answer(struct search *search, bool json, int errors)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     mallopt(M_TRIM_THRESHOLD, INT_MAX); /* keep freed memory: the judge needs it again for the next run */
@@ -115,7 +115,7 @@ static enum outcome try_again(struct search *search, const char *name)
         fprintf(stderr, _("lab: no saved run breaks %s: run lab try without --again first\n"), name);
         return OUTCOME_UNKNOWN;
     }
-    setvbuf(stdout, NULL, _IONBF, 0); /* keeps the steps and the rule's output in order */
+    setvbuf(stdout, nullptr, _IONBF, 0); /* keeps the steps and the rule's output in order */
     search->shared->trial.on_line = print_step;
     bool broken = trial_replay_shows(search, &run, finding);
     printf(broken ? _("\n  ✗ %s is broken\n") : _("\n  ✓ %s is not broken any more\n"), name);
@@ -125,7 +125,7 @@ static enum outcome try_again(struct search *search, const char *name)
 /* Runs the search in a child, and reports its crash. Returns the exit status. */
 static int supervise_search(struct search *search, bool json, bool is_graded)
 {
-    struct buffer tail = {0};
+    struct buffer tail = {};
     int errors[2];
     pid_t child = -1;
 
@@ -157,7 +157,7 @@ static unsigned promises_of(const struct try_task *task)
     const struct part_plan *plan = part_plan_find(task->name);
     unsigned promises = task->promises;
 
-    for (enum guarantee g = 0; plan != NULL && g < GUARANTEE_STORE_END; g++) {
+    for (enum guarantee g = 0; plan != nullptr && g < GUARANTEE_STORE_END; g++) {
         if (part_promises(plan, g)) {
             promises |= TRY_BIT(g);
         }
@@ -180,10 +180,10 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
 {
     static struct search state; /* too large for the stack */
     struct search *search = &state;
-    const char *runs = config_text(TRY_RUNS_VARIABLE, NULL);
+    const char *runs = config_text(TRY_RUNS_VARIABLE, nullptr);
     const char *form = argc > ARGUMENT_FORM ? argv[ARGUMENT_FORM] : "";
     bool is_graded = argc > ARGUMENT_SEED; /* only lab grade passes a seed */
-    const char *expected = is_graded ? NULL : getenv(TRY_EXPECT_VARIABLE);
+    const char *expected = is_graded ? nullptr : getenv(TRY_EXPECT_VARIABLE);
 
     words_open();
     search->warnings = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
@@ -191,15 +191,15 @@ int try_main(const struct try_task *task, void (*simulate)(struct try_trial *), 
     search->simulate = simulate;
     search->rule = argc > ARGUMENT_RULE ? argv[ARGUMENT_RULE] : task->own_rule;
     search->page = page_on(stdout, terminal_has_colours(STDOUT_FILENO));
-    search->promises = expected != NULL ? guarantees_in(text_of(expected)) : promises_of(task);
+    search->promises = expected != nullptr ? guarantees_in(text_of(expected)) : promises_of(task);
     path_format(search->folder, "%s.found", argv[0]);
-    search->seed = is_graded ? strtoull(argv[ARGUMENT_SEED], NULL, 10) : 0;
-    search->random_runs = runs != NULL ? strtoul(runs, NULL, 10) : USUAL_RUNS;
+    search->seed = is_graded ? strtoull(argv[ARGUMENT_SEED], nullptr, 10) : 0;
+    search->random_runs = runs != nullptr ? strtoul(runs, nullptr, 10) : USUAL_RUNS;
     /* lab grade runs several searches at once. A rule's program has only one pipe. */
-    search->has_workers = !is_graded && getenv(RULE_PROGRAM_VARIABLE) == NULL;
+    search->has_workers = !is_graded && getenv(RULE_PROGRAM_VARIABLE) == nullptr;
 
     search->shared =
-        mmap(NULL, sizeof *search->shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof *search->shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (search->shared == MAP_FAILED) {
         perror("lab try");
         return OUTCOME_UNKNOWN;

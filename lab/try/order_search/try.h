@@ -62,12 +62,12 @@ struct try_trial {
     struct try_run run;           /* the simulation records the steps here */
     const struct try_run *replay; /* the steps to repeat; impossible ones are skipped */
     struct try_path *path;        /* the branch to follow */
-    void (*on_line)(struct text); /* gets each log line; may be NULL */
-    const char *lacking_state;    /* a field that the rule's program has reported in no run so far; or NULL */
+    void (*on_line)(struct text); /* gets each log line; may be nullptr */
+    const char *lacking_state; /* a field that the rule's program has reported in no run so far; or nullptr */
 
     struct try_result {
         bool endless;        /* the run was cut off, because it had too many steps or log lines */
-        const char *problem; /* a failure that the judge cannot see, in English; or NULL */
+        const char *problem; /* a failure that the judge cannot see, in English; or nullptr */
         unsigned excused;    /* a TRY_BIT for each guarantee that no rule can keep under these faults */
         size_t log_length;
     } result;
@@ -78,7 +78,7 @@ struct try_trial {
 struct try_task {
     const char *name;
     const char *own_rule;  /* relative to the top of the sources */
-    const char *processes; /* arguments of lab that show a mistake with real processes; or NULL */
+    const char *processes; /* arguments of lab that show a mistake with real processes; or nullptr */
     unsigned promises;     /* a TRY_BIT for each guarantee of an exercise; a part's are in its plan */
     unsigned faults;       /* a TRY_BIT for each kind of faults besides TRY_DELAYS */
     unsigned functions;    /* a TRY_BIT for each function of its order.h (enum rule_function) */
@@ -120,7 +120,7 @@ static inline cJSON *try_add_counts(cJSON *guarantees, const char *name, bool pr
 /* Prints an option and its argument, as a user must type them into a shell. */
 static inline void try_print_argument(FILE *out, const char *option, const char *argument)
 {
-    const char *quote = strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") != NULL ? "'" : "";
+    const char *quote = strpbrk(argument, " \t\n'\"\\$`&;|<>()*?[#~!{") != nullptr ? "'" : "";
 
     fprintf(out, " %s %s", option, quote);
     for (; *argument != '\0'; argument++) {

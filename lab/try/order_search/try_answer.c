@@ -27,7 +27,7 @@ static bool lacks_basic_state(const struct search *search)
 {
     const char *lacking = search->shared->trial.lacking_state;
 
-    return lacking != NULL && text_is_one_of(text_of(lacking), "next_seq leading") && search->endless == 0;
+    return lacking != nullptr && text_is_one_of(text_of(lacking), "next_seq leading") && search->endless == 0;
 }
 
 static const char *describe_lacking_state(const struct search *search)
@@ -56,20 +56,20 @@ enum outcome answer_outcome(const struct search *search)
     return outcome;
 }
 
-/* Returns the function's name if the rule has it and no run has called it, and otherwise NULL. */
+/* Returns the function's name if the rule has it and no run has called it, and otherwise nullptr. */
 static const char *never_called(struct search *search, enum rule_function function)
 {
     static const char *const names[] = {"order_submit",  "order_receive", "order_hear",
                                         "order_install", "order_give_up", "order_lead"};
     unsigned functions = search->task->functions | TRY_BIT(RULE_SUBMIT) | TRY_BIT(RULE_RECEIVE);
 
-    return (functions & ~checks_called & TRY_BIT(function)) != 0 ? names[function] : NULL;
+    return (functions & ~checks_called & TRY_BIT(function)) != 0 ? names[function] : nullptr;
 }
 
 /* Returns that name as the rule's language spells it. */
 static const char *in_rules_language(const struct search *search, const char *function)
 {
-    bool is_in_c = getenv(TRY_FILE_VARIABLE) != NULL || getenv(RULE_PROGRAM_VARIABLE) == NULL;
+    bool is_in_c = getenv(TRY_FILE_VARIABLE) != nullptr || getenv(RULE_PROGRAM_VARIABLE) == nullptr;
 
     if (rule_source_language(search->rule) == RULE_IN_JAVA && strcmp(function, "order_give_up") == 0) {
         return "giveUp";
@@ -121,11 +121,11 @@ static void print_commands(struct search *search, unsigned finding, struct scree
 {
     const char *lab = getenv(TRY_LAB_VARIABLE);
     bool own_rule = strcmp(search->rule, search->task->own_rule) == 0;
-    const char *program = getenv(TRY_FILE_VARIABLE) == NULL ? getenv(RULE_PROGRAM_VARIABLE) : NULL;
-    bool is_command = program != NULL && strcmp(program, search->rule) == 0;
+    const char *program = getenv(TRY_FILE_VARIABLE) == nullptr ? getenv(RULE_PROGRAM_VARIABLE) : nullptr;
+    bool is_command = program != nullptr && strcmp(program, search->rule) == 0;
     FILE *out = screen->out;
 
-    if (lab == NULL) { /* lab grade has started this program, and deletes the saved runs */
+    if (lab == nullptr) { /* lab grade has started this program, and deletes the saved runs */
         return;
     }
     fputs(_("\n  Again, with every step and what the rule prints:\n"), out);
@@ -144,10 +144,10 @@ static void print_commands(struct search *search, unsigned finding, struct scree
     if (access(saved_run_path(search, finding, "/run.scene"), R_OK) == 0) {
         fprintf(out, "%s    %s", _("\n  Step by step, with real processes:\n"), program_lab_for_live(lab));
         try_print_argument(out, "live", saved_run_path(search, finding, "/run.scene"));
-        if (program != NULL) {
+        if (program != nullptr) {
             try_print_argument(out, "--program", program);
         }
-    } else if (is_guarantee(finding) && own_rule && search->task->processes != NULL) {
+    } else if (is_guarantee(finding) && own_rule && search->task->processes != nullptr) {
         bool lab_compiles = strstr(lab, "docker ") == lab; /* and the host may have no make */
         fprintf(out, "%s    %s%s %s", _("\n  With real processes:\n"),
                 lab_compiles ? "" : STRING_OF("make %s && ", search->task->name), lab,
@@ -169,7 +169,7 @@ static struct text explanation_without_doubt(const struct verdict *verdict)
 /* Prints on a new line if the rule has used a thread or a real clock during the replay (rule_watch.h). */
 static void print_unsimulated(struct page *page)
 {
-    struct buffer sentence = {0};
+    struct buffer sentence = {};
 
     if (rule_watch_end(&sentence)) {
         fputs("\n    ", page->out);
@@ -180,9 +180,9 @@ static void print_unsimulated(struct page *page)
 
 static void print_finding(struct search *search, unsigned finding, struct screen *screen)
 {
-    const struct verdict *verdict = is_guarantee(finding) ? &search->judgement.verdicts[finding] : NULL;
+    const struct verdict *verdict = is_guarantee(finding) ? &search->judgement.verdicts[finding] : nullptr;
     struct page *page = &search->page;
-    struct buffer sentence = {0};
+    struct buffer sentence = {};
 
     if (search_is_promised(search, finding) && search->endless == 0) {
         search_simpler(search, &search->smallest[finding], finding);
@@ -212,7 +212,7 @@ static void print_table(struct search *search)
     static const char *const marks[] = {"  ✓ ", "  ✗ ", "  ? "};
     static const enum style styles[] = {STYLE_GOOD, STYLE_BAD, STYLE_DOUBT};
     struct page *page = &search->page;
-    struct buffer head = {0};
+    struct buffer head = {};
 
     buffer_add_format(&head, "%s: ", search->rule);
     if (search->orders > 0) {
@@ -247,10 +247,10 @@ static void print_success(struct search *search)
 {
     unsigned finding = choose_finding(search);
     bool is_part = search->task->promises == 0;
-    bool is_parts_rule = strstr(search->rule, search->task->own_rule) != NULL;
+    bool is_parts_rule = strstr(search->rule, search->task->own_rule) != nullptr;
     FILE *out = search->page.out;
 
-    if (getenv(TRY_EXPECT_VARIABLE) != NULL) {
+    if (getenv(TRY_EXPECT_VARIABLE) != nullptr) {
         fputs(_("\n  All expected guarantees held.\n"), out);
     } else if (is_part && !is_parts_rule && finding != FINDINGS) {
         fprintf(out, _("\n  %s allows each ✗. To require a guarantee, add --expect %s.\n"),
@@ -278,7 +278,7 @@ static void print_no_verdict(struct search *search)
     }
     last = search->shared->trial.run;
     rule_watch_begin();
-    trial_simulate(search, &last, &last, NULL);
+    trial_simulate(search, &last, &last, nullptr);
     print_unsimulated(&search->page);
     fputc('\n', out);
 }
@@ -296,14 +296,14 @@ void answer_print_text(struct search *search)
                 search->excused);
     }
     for (enum rule_function function = 0; function < RULE_FUNCTIONS; function++) {
-        if (never_called(search, function) != NULL) {
+        if (never_called(search, function) != nullptr) {
             fprintf(out, _("    Not tested: no run called %s.\n"),
                     in_rules_language(search, never_called(search, function)));
         }
     }
     if (answer_outcome(search) == OUTCOME_HOLDS) {
         print_success(search);
-    } else if (search->shared->trial.lacking_state != NULL) {
+    } else if (search->shared->trial.lacking_state != nullptr) {
         page_print(&search->page, STYLE_DOUBT, "\n  ? ");
         page_print_wrapped(&search->page, text_of(describe_lacking_state(search)), 4, 4);
         fputc('\n', out);
@@ -311,7 +311,7 @@ void answer_print_text(struct search *search)
     if (answer_outcome(search) == OUTCOME_UNKNOWN && !lacks_basic_state(search)) {
         print_no_verdict(search);
     }
-    bool is_as_expected = getenv(TRY_EXPECT_VARIABLE) != NULL && answer_outcome(search) == OUTCOME_HOLDS;
+    bool is_as_expected = getenv(TRY_EXPECT_VARIABLE) != nullptr && answer_outcome(search) == OUTCOME_HOLDS;
     if (choose_finding(search) != FINDINGS && !is_as_expected) {
         print_finding(search, choose_finding(search), &screen);
     }
@@ -357,8 +357,8 @@ void answer_print_json(struct search *search)
     }
     cJSON *functions = cJSON_AddArrayToObject(answer, "never_called");
     for (enum rule_function function = 0; function < RULE_FUNCTIONS; function++) {
-        if (never_called(search, function) != NULL) {
-            document_add_text(functions, NULL, text_of(never_called(search, function)));
+        if (never_called(search, function) != nullptr) {
+            document_add_text(functions, nullptr, text_of(never_called(search, function)));
         }
     }
     document_print(search->page.out, answer);
@@ -378,7 +378,7 @@ void answer_print_crash(struct search *search, int signal, struct text errors)
         printf(_("  %s crashes (%s)."), search->rule, strsignal(signal));
     }
     printf(_(" The last steps before it:\n\n"));
-    log_trace_print(search_last_log(search), NULL, NULL, CRASH_LINES, &search->page);
+    log_trace_print(search_last_log(search), nullptr, nullptr, CRASH_LINES, &search->page);
     putchar('\n');
     while (errors.length > 0) {
         char line[240];

@@ -20,9 +20,9 @@ const char *saved_run_path(const struct search *search, unsigned finding, const 
 static void save_file(struct search *search, unsigned finding, const char *name, struct buffer *content)
 {
     FILE *file = fopen(saved_run_path(search, finding, name), "w");
-    bool whole = file != NULL && fwrite(content->bytes, 1, content->length, file) == content->length;
+    bool whole = file != nullptr && fwrite(content->bytes, 1, content->length, file) == content->length;
 
-    if (file == NULL || fclose(file) != 0 || !whole) {
+    if (file == nullptr || fclose(file) != 0 || !whole) {
         dprintf(search->warnings, "lab: %s: %s\n", saved_run_path(search, finding, name), strerror(errno));
     }
     buffer_free(content);
@@ -43,11 +43,11 @@ static void save_logs(struct search *search, unsigned finding)
     static const char field[] = "\"node\":\"";
 
     for (size_t i = 0; i < COUNT_OF(writers); i++) {
-        struct buffer lines = {0};
+        struct buffer lines = {};
         for (struct text log = search_last_log(search); log.length > 0;) {
             struct text line = text_take(&log, '\n');
             const char *node = memmem(line.bytes, line.length, field, strlen(field));
-            if (node != NULL &&
+            if (node != nullptr &&
                 strncmp(node + strlen(field), writers[i].name, strlen(writers[i].name)) == 0) {
                 buffer_add(&lines, line.bytes, line.length + 1);
             }
@@ -64,10 +64,10 @@ static bool is_empty(const char *path)
     DIR *folder = opendir(path);
     unsigned entries = 0;
 
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return false;
     }
-    while (readdir(folder) != NULL) {
+    while (readdir(folder) != nullptr) {
         entries++;
     }
     closedir(folder);
@@ -79,12 +79,12 @@ static bool is_empty(const char *path)
 static void save_scene(struct search *search, unsigned finding)
 {
     const char *copy = getenv(TRY_COPY_VARIABLE);
-    bool has_rules = getenv(TRY_FILE_VARIABLE) != NULL && (copy == NULL || !is_empty(copy));
-    struct buffer scene = {0};
+    bool has_rules = getenv(TRY_FILE_VARIABLE) != nullptr && (copy == nullptr || !is_empty(copy));
+    struct buffer scene = {};
 
     bool can_play = log_trace_add_scene(search->task, finding, search_last_log(search), has_rules, &scene);
     if (can_play && has_rules) {
-        can_play = copy != NULL &&
+        can_play = copy != nullptr &&
                    directory_copy(copy, "*", saved_run_path(search, finding, "/" TRACE_RULES_FOLDER));
     }
     if (can_play) {
@@ -96,10 +96,10 @@ static void save_scene(struct search *search, unsigned finding)
 void saved_run_write(struct search *search, unsigned finding)
 {
     const struct try_run *run = &search->shared->trial.run;
-    struct buffer text = {0};
+    struct buffer text = {};
 
-    directory_remove(saved_run_path(search, finding, ""), NULL);
-    directory_make(saved_run_path(search, finding, ""), "lab try", NULL);
+    directory_remove(saved_run_path(search, finding, ""), nullptr);
+    directory_make(saved_run_path(search, finding, ""), "lab try", nullptr);
     buffer_add_format(&text, "seed=%" PRIu64 " commands=%u kind=%u\n", run->seed, run->commands, run->faults);
     for (const struct try_step *step = run->steps; step < run->steps + run->count; step++) {
         buffer_add_format(&text, "%u %u %u %" PRIu64 "\n", step->kind, step->process, step->item, step->seed);
@@ -143,7 +143,7 @@ bool saved_run_read(struct search *search, unsigned finding, struct try_run *run
 {
     FILE *file = fopen(saved_run_path(search, finding, "/steps"), "r");
 
-    if (file == NULL) {
+    if (file == nullptr) {
         return false;
     }
     bool is_valid = read_settings(file, search->task, run);

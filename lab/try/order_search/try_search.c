@@ -26,7 +26,7 @@ static uint64_t hash_steps(struct text log)
     while (log.length > 0) {
         struct text line = text_take(&log, '\n');
         const char *stamp = memmem(line.bytes, line.length, field, strlen(field));
-        size_t before = stamp != NULL ? (size_t)(stamp - line.bytes) + strlen(field) : line.length;
+        size_t before = stamp != nullptr ? (size_t)(stamp - line.bytes) + strlen(field) : line.length;
         if (stamp_has_fields((struct text){line.bytes + before, line.length - before})) {
             line.length = before;
         }
@@ -40,12 +40,12 @@ static struct run_summary summarize(struct search *search, const struct try_run 
                                     struct try_path *path, bool twice)
 {
     static struct try_run repeated;
-    struct run_summary summary = trial_simulate(search, settings, NULL, path);
+    struct run_summary summary = trial_simulate(search, settings, nullptr, path);
 
     if (twice) {
         uint64_t hash = hash_steps(search_last_log(search));
         repeated = search->shared->trial.run;
-        trial_simulate(search, &repeated, &repeated, NULL);
+        trial_simulate(search, &repeated, &repeated, nullptr);
         summary.replay_differs = hash_steps(search_last_log(search)) != hash;
     }
     return summary;
@@ -119,14 +119,14 @@ static struct run_summary summarize_random(struct search *search, uint64_t index
     run.seed = search->seed + 1 + (search->random_runs < USUAL_RUNS ? usual_index : index);
     run.commands = stage->commands;
     run.faults = stage->faults;
-    if (getenv(TRY_LIMITS_VARIABLE) != NULL) {
+    if (getenv(TRY_LIMITS_VARIABLE) != nullptr) {
         run.commands = TRY_COMMANDS_MAX / 2;
         run.faults = TRY_LIMITS;
     }
     while (run.faults != TRY_DELAYS && (search->task->faults & TRY_BIT(run.faults)) == 0) {
         run.faults--;
     }
-    return summarize(search, &run, NULL, index % REPEAT_EVERY == 0);
+    return summarize(search, &run, nullptr, index % REPEAT_EVERY == 0);
 }
 
 /* Runs in a worker of lookahead.h. The worker must not overwrite the current run of the search. */
@@ -143,7 +143,7 @@ static void try_random_runs(struct search *search)
 {
     for (size_t index = 0; index < search->random_runs && search->endless < ENDLESS_MAX; index++) {
         const struct run_summary *summary = lookahead_take(index);
-        if (summary == NULL) {
+        if (summary == nullptr) {
             count_run(search, summarize_random(search, index));
             continue;
         }
@@ -175,7 +175,7 @@ static bool next_path(struct try_path *path)
 static void try_orders(struct search *search, uint64_t most)
 {
     static struct try_run settings;
-    struct try_path path = {0};
+    struct try_path path = {};
 
     settings.commands = 2;
     for (uint64_t count = 1; count <= most && search->orders == 0 && search->endless < ENDLESS_MAX; count++) {
@@ -195,7 +195,7 @@ void search_all_runs(struct search *search)
     }
     for (unsigned finding = 0; finding < FINDINGS; finding++) {
         if (saved_run_read(search, finding, &saved)) {
-            count_run(search, trial_simulate(search, &saved, &saved, NULL));
+            count_run(search, trial_simulate(search, &saved, &saved, nullptr));
         }
     }
     try_orders(search, search->random_runs);
@@ -240,7 +240,7 @@ void search_simpler(struct search *search, struct try_run *best, unsigned findin
          run.seed++) {
         run.faults = best->faults;
         run.commands = run.seed < USUAL_RUNS / 4 ? 2 : 3;
-        if ((trial_simulate(search, &run, NULL, NULL).findings & TRY_BIT(finding)) != 0) {
+        if ((trial_simulate(search, &run, nullptr, nullptr).findings & TRY_BIT(finding)) != 0) {
             run = search->shared->trial.run;
             search_shrink(search, &run, finding);
             shrunk++;

@@ -23,7 +23,7 @@ bool search_is_promised(const struct search *search, unsigned guarantee)
     return (search->promises & TRY_BIT(guarantee)) != 0;
 }
 
-_Noreturn void search_finish(struct search *search, enum outcome outcome)
+[[noreturn]] void search_finish(struct search *search, enum outcome outcome)
 {
     fflush(search->page.out);
     search->shared->answered = true;
@@ -48,7 +48,7 @@ static void judge_log(struct search *search, struct text log)
     search->history = (struct history){.trusted = true, .is_one_of_many = true};
     for (uint32_t number = 1; log.length > 0; number++) {
         struct text line = text_take(&log, '\n');
-        if (memmem(line.bytes, line.length, receive, strlen(receive)) == NULL &&
+        if (memmem(line.bytes, line.length, receive, strlen(receive)) == nullptr &&
             log_line_read(&reader, line, &record) == LOG_LINE_RECORD) {
             history_add(&search->history, &record, (struct line_place){.number = number});
         }
@@ -84,7 +84,7 @@ static struct run_summary judge_run(struct search *search, const struct try_tria
             summary.held |= bit;
         }
     }
-    if (trial->result.problem != NULL && (summary.findings & search->promises) == 0) {
+    if (trial->result.problem != nullptr && (summary.findings & search->promises) == 0) {
         summary.findings |= TRY_BIT(FINDING_PROBLEM);
     }
     return summary;
@@ -100,10 +100,10 @@ struct run_summary trial_simulate(struct search *search, const struct try_run *s
     trial->run.count = 0;
     trial->replay = replay;
     trial->path = path;
-    *result = (struct try_result){0};
-    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = RUN_SECONDS}, NULL);
+    *result = (struct try_result){};
+    setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = RUN_SECONDS}, nullptr);
     search->simulate(trial);
-    setitimer(ITIMER_VIRTUAL, &(struct itimerval){0}, NULL);
+    setitimer(ITIMER_VIRTUAL, &(struct itimerval){}, nullptr);
     if (result->endless) {
         result->problem = N_("the nodes never stop sending messages");
         result->excused = ~0U;
@@ -113,7 +113,7 @@ struct run_summary trial_simulate(struct search *search, const struct try_run *s
 
 bool trial_replay_shows(struct search *search, const struct try_run *run, unsigned finding)
 {
-    return (trial_simulate(search, run, run, NULL).findings & TRY_BIT(finding)) != 0;
+    return (trial_simulate(search, run, run, nullptr).findings & TRY_BIT(finding)) != 0;
 }
 
 void trial_expect_repeatable(struct search *search, bool repeated)

@@ -55,7 +55,7 @@ const char *finding_name(unsigned finding);
 bool search_is_promised(const struct search *search, unsigned guarantee);
 
 /* Ends the process of the search, after it has printed its answer. */
-_Noreturn void search_finish(struct search *search, enum outcome outcome);
+[[noreturn]] void search_finish(struct search *search, enum outcome outcome);
 
 struct text search_last_log(const struct search *search);
 

@@ -18,7 +18,7 @@ struct grpc_call {
     char fields[128];   /* of the request, as JSON members */
     bool failed;        /* it waits to be repeated */
     uint64_t failed_ms; /* the time of its last failure; 0 if it has never failed */
-    char *reply;        /* NULL until it is answered */
+    char *reply;        /* nullptr until it is answered */
 };
 
 static struct sim_clients {
@@ -28,7 +28,7 @@ static struct sim_clients {
 
 void clients_begin(void)
 {
-    clients = (struct sim_clients){0};
+    clients = (struct sim_clients){};
 }
 
 /* ---- grpc_server.h ---- */
@@ -48,7 +48,7 @@ int grpc_server_open(struct grpc_server *server, uv_loop_t *loop, struct log *lo
 
 void grpc_server_close(struct grpc_server *server, uint64_t grace_ms)
 {
-    sim.current->open.server = NULL;
+    sim.current->open.server = nullptr;
 }
 
 struct grpc_server *grpc_call_server(const struct grpc_call *call)
@@ -60,7 +60,7 @@ void grpc_call_reply(struct grpc_call *call, struct text message)
 {
     call->reply = sim_allocate(message.length + 1);
     memcpy(call->reply, message.bytes, message.length);
-    bool ok = strstr(call->reply, "\"ok\"") != NULL;
+    bool ok = strstr(call->reply, "\"ok\"") != nullptr;
     sim.calls.answered++;
     sim.calls.repeating -= call->failed_ms != 0;
     sim.calls.ok += ok;
@@ -147,7 +147,7 @@ static void call_print(void *argument)
 
 static bool is_ok(const struct grpc_call *call)
 {
-    return call->reply != NULL && strstr(call->reply, "\"ok\"") != NULL;
+    return call->reply != nullptr && strstr(call->reply, "\"ok\"") != nullptr;
 }
 
 static const struct grpc_call *print_at(struct sim_process *node)
@@ -163,14 +163,14 @@ bool clients_get_store(struct sim_process *node)
     return is_ok(print_at(node));
 }
 
-/* Returns the store as JSON, or NULL if the node does not answer PRINT at once. A node of Parte 3 refuses
+/* Returns the store as JSON, or nullptr if the node does not answer PRINT at once. A node of Parte 3 refuses
  * PRINT if it has lost commands, so the store is read from its memory. */
 static const char *store_of(struct sim_process *node)
 {
     static struct buffer snapshot;
 
-    if (print_at(node)->reply == NULL || node->open.server == NULL) {
-        return NULL;
+    if (print_at(node)->reply == nullptr || node->open.server == nullptr) {
+        return nullptr;
     }
     buffer_clear(&snapshot);
     kv_store_snapshot(&container_of(node->open.server, struct replica, service.server)->store, &snapshot);
@@ -197,38 +197,38 @@ bool clients_keep_promise(struct sim_process *node, const struct grpc_call *call
 {
     const char *store = store_of(node);
 
-    return !is_ok(call) || (store != NULL && strstr(store, "\"reused\"") != NULL);
+    return !is_ok(call) || (store != nullptr && strstr(store, "\"reused\"") != nullptr);
 }
 
 bool clients_see_commands(struct sim_process *node, unsigned first, bool only_published)
 {
     const char *store = store_of(node);
 
-    for (unsigned i = first; store != NULL && i < sim.calls.submitted; i++) {
+    for (unsigned i = first; store != nullptr && i < sim.calls.submitted; i++) {
         const char *reply = clients.calls[i].reply;
         bool is_acknowledged = is_ok(&clients.calls[i]);
         /* A restarted leader answers a retry from its log, even if it has never published that update. */
-        if (is_acknowledged && only_published && strstr(reply, KV_APPLIED_ALREADY) != NULL) {
+        if (is_acknowledged && only_published && strstr(reply, KV_APPLIED_ALREADY) != nullptr) {
             continue;
         }
-        if (is_acknowledged && strstr(store, STRING_OF("x%u\"", i + 1)) == NULL) {
+        if (is_acknowledged && strstr(store, STRING_OF("x%u\"", i + 1)) == nullptr) {
             return false;
         }
     }
-    return store != NULL;
+    return store != nullptr;
 }
 
 bool clients_see_equal_stores(void)
 {
-    const char *previous = NULL;
+    const char *previous = nullptr;
 
     for (unsigned i = 0; i < SIM_NODES; i++) {
         if (sim_runs(&sim.processes[i])) {
             const char *store = store_of(&sim.processes[i]);
-            if (store == NULL) {
+            if (store == nullptr) {
                 return false;
             }
-            if (previous != NULL && strcmp(store, previous) != 0) {
+            if (previous != nullptr && strcmp(store, previous) != 0) {
                 return false;
             }
             previous = store;
@@ -260,7 +260,7 @@ void clients_offer(const struct sim_process *process)
 {
     bool has_commands = sim.chaos && sim.calls.submitted < sim.trial->run.commands;
 
-    if (process->open.server == NULL && process->open.prompt == NULL) {
+    if (process->open.server == nullptr && process->open.prompt == nullptr) {
         return;
     }
     if (has_commands && strcmp(process->role, "follower") != 0) {
@@ -294,7 +294,7 @@ void clients_take_step(void *argument)
         sim_log(sim.current->name, "request", "\"key\":\"%c\",\"value\":\"%c\"", key, value);
     }
     unsigned number = sim.calls.submitted++;
-    if (prompt == NULL) {
+    if (prompt == nullptr) {
         begin_call(number, key);
     } else {
         char line[sizeof "SET x a"];
@@ -306,8 +306,8 @@ void clients_take_step(void *argument)
 
 void clients_drop(const struct sim_process *process)
 {
-    for (unsigned i = 0; process->open.server != NULL && i < sim.calls.submitted; i++) {
-        if (clients.calls[i].node == process && clients.calls[i].reply == NULL) {
+    for (unsigned i = 0; process->open.server != nullptr && i < sim.calls.submitted; i++) {
+        if (clients.calls[i].node == process && clients.calls[i].reply == nullptr) {
             grpc_call_fail(&clients.calls[i], GRPC_UNAVAILABLE, "");
         }
     }

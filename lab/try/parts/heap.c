@@ -27,15 +27,15 @@ static unsigned char usable[HEAP_SIZE / GRANULE];
 
 void sim_free_all(void)
 {
-    if (heap == NULL) {
-        heap =
-            mmap(NULL, HEAP_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (heap == nullptr) {
+        heap = mmap(nullptr, HEAP_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE,
+                    -1, 0);
     }
     memset(usable, 0, heap_used / GRANULE);
     heap_used = 0;
 }
 
-static _Noreturn void crash(const char *reason)
+[[noreturn]] static void crash(const char *reason)
 {
     fprintf(stderr, "%s\n", reason);
     abort();
@@ -101,11 +101,11 @@ void __wrap_free(void *block)
 
 void *__wrap_realloc(void *old, size_t size)
 {
-    if (old != NULL && heap_offset(old) >= HEAP_SIZE) {
+    if (old != nullptr && heap_offset(old) >= HEAP_SIZE) {
         return realloc(old, size);
     }
     void *block = allocate(size, CHECKS_FRESH);
-    if (old != NULL) {
+    if (old != nullptr) {
         size_t old_size = block_size(old);
         memcpy(block, old, MIN(old_size, size));
         __wrap_free(old);
@@ -118,7 +118,7 @@ void *__wrap_reallocarray(void *old, size_t count, size_t size)
     size_t bytes;
 
     if (__builtin_mul_overflow(count, size, &bytes)) {
-        return NULL;
+        return nullptr;
     }
     return __wrap_realloc(old, bytes);
 }
@@ -127,7 +127,7 @@ void *__wrap_calloc(size_t count, size_t size)
 {
     size_t bytes;
 
-    return __builtin_mul_overflow(count, size, &bytes) ? NULL : sim_allocate(bytes);
+    return __builtin_mul_overflow(count, size, &bytes) ? nullptr : sim_allocate(bytes);
 }
 
 /* With -fsanitize=kernel-address, the rule calls the functions below before each access to memory. */

@@ -30,7 +30,7 @@ static void fill_foreign_disk(struct sim_disk *disk)
 int update_log_open(struct update_log *log, uv_loop_t *loop, const char *folder, struct kv_store *store,
                     struct recent *applied, struct error *error)
 {
-    if (sim.current->disk == NULL) {
+    if (sim.current->disk == nullptr) {
         sim.current->disk = sim_allocate(sizeof *sim.current->disk);
     }
     struct sim_disk *disk = sim.current->disk;
@@ -68,7 +68,7 @@ static void finish_write(void *argument)
 {
     struct sim_disk *disk = argument;
 
-    sim.current->open.write = NULL;
+    sim.current->open.write = nullptr;
     disk->written = disk->updates.count;
     disk->epoch = disk->log->epoch;
     disk->group = disk->log->group;
@@ -102,13 +102,13 @@ int update_log_replace(struct update_log *log, int64_t epoch, int64_t seq, const
     recent_write(log->applied, &sim.current->disk->ids);
     log->seq = seq;
     log->epoch = epoch;
-    sim.current->open.write = NULL;
+    sim.current->open.write = nullptr;
     return 0;
 }
 
 void journal_leave(struct journal *journal)
 {
-    sim.current->open.write = NULL;
+    sim.current->open.write = nullptr;
 }
 
 void update_log_close(struct update_log *log)

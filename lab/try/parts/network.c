@@ -51,7 +51,7 @@ struct packet {
 /* A lock is a queue with an owner and no messages, as in RabbitMQ. */
 struct sim_queue {
     const char *name;
-    const char *exchange; /* the exchange that it is bound to, or NULL */
+    const char *exchange; /* the exchange that it is bound to, or nullptr */
     bool exists, is_temporary;
     unsigned max_length, added;
     struct sim_link *owner;
@@ -80,7 +80,7 @@ static struct sim_network {
 
 void network_begin(void)
 {
-    network = (struct sim_network){0};
+    network = (struct sim_network){};
 }
 
 /* ---- queues ---- */
@@ -122,10 +122,10 @@ static struct packet *take_first(struct packet **list)
 
 static bool has_copy(const struct packet *list, const struct packet *packet)
 {
-    while (list != NULL && !text_equal(list->body, packet->body)) {
+    while (list != nullptr && !text_equal(list->body, packet->body)) {
         list = list->next;
     }
-    return list != NULL;
+    return list != nullptr;
 }
 
 /* True if a tiny history has had this packet already. A real sequencer's prefetch keeps its repeated
@@ -173,7 +173,7 @@ static bool is_bound(const struct sim_queue *queue, const struct packet *packet)
     if (packet->exchange[0] == '\0') {
         return queue->exists && strcmp(queue->name, packet->routing_key) == 0;
     }
-    return queue->exchange != NULL && strcmp(queue->exchange, packet->exchange) == 0;
+    return queue->exchange != nullptr && strcmp(queue->exchange, packet->exchange) == 0;
 }
 
 /* With TRY_GAP, node2 loses its first message. */
@@ -188,8 +188,8 @@ static void route(const struct packet *packet, bool dying)
     if (sim.no_recovery && strncmp(packet->body.bytes, ASK, strlen(ASK)) == 0) {
         return;
     }
-    if (!dying && network.torn != NULL && text_equal(packet->body, network.torn->body)) {
-        network.torn = NULL;
+    if (!dying && network.torn != nullptr && text_equal(packet->body, network.torn->body)) {
+        network.torn = nullptr;
     }
     for (struct sim_queue *queue = network.queues; queue < network.queues + network.count; queue++) {
         if (!is_bound(queue, packet) || would_crowd_history(queue, packet)) {
@@ -210,7 +210,7 @@ static void route(const struct packet *packet, bool dying)
 
 bool network_may_kill(const struct sim_process *process)
 {
-    return network.torn == NULL || network.torn->sender != process->number;
+    return network.torn == nullptr || network.torn->sender != process->number;
 }
 
 /* ---- amqp_link.h ---- */
@@ -219,7 +219,7 @@ static struct sim_link *find_link(const struct amqp_link *link)
 {
     struct sim_link **links = sim.current->open.links;
 
-    return links[0] != NULL && links[0]->link == link ? links[0] : links[1];
+    return links[0] != nullptr && links[0]->link == link ? links[0] : links[1];
 }
 
 int amqp_options_read(struct amqp_options *options, const char *default_urls, struct error *error)
@@ -240,7 +240,7 @@ int amqp_link_open(struct amqp_link *link, uv_loop_t *loop, struct log *log, con
     own->steps = sim_allocate(step_count * sizeof *steps);
     memcpy(own->steps, steps, step_count * sizeof *steps);
     own->step_count = step_count;
-    unsigned free_place = sim.current->open.links[0] == NULL ? 0 : 1;
+    unsigned free_place = sim.current->open.links[0] == nullptr ? 0 : 1;
     sim.current->open.links[free_place] = own;
     return 0;
 }
@@ -251,7 +251,7 @@ int amqp_link_publish(struct amqp_link *link, struct amqp_publish *publish, cons
     struct sim_link *own = find_link(link);
     struct packet *packet = sim_allocate(sizeof *packet);
 
-    if (own == NULL || link->closing) {
+    if (own == nullptr || link->closing) {
         return error_set(error, ERROR_FULL, "the link is not open");
     }
     *packet = (struct packet){.body = copy_text(body),
@@ -303,14 +303,14 @@ static void connect_link(struct sim_link *own)
     bool made[QUEUES_MAX] = {false};
 
     for (const struct amqp_step *step = own->steps; step < end; step++) {
-        if (step->type == AMQP_LOCK && find_queue(step->name)->owner != NULL) {
+        if (step->type == AMQP_LOCK && find_queue(step->name)->owner != nullptr) {
             own->lock = find_queue(step->name);
             return;
         }
     }
     own->connection++;
     for (const struct amqp_step *step = own->steps; step < end; step++) {
-        struct sim_queue *queue = step->type != AMQP_EXCHANGE ? find_queue(step->name) : NULL;
+        struct sim_queue *queue = step->type != AMQP_EXCHANGE ? find_queue(step->name) : nullptr;
         switch (step->type) {
         case AMQP_LOCK:
             queue->owner = own;
@@ -325,7 +325,7 @@ static void connect_link(struct sim_link *own)
             queue->exchange = copy_text(text_of(step->exchange)).bytes;
             break;
         case AMQP_LOOK:
-            for (const struct packet *packet = queue->waiting; packet != NULL; packet = packet->next) {
+            for (const struct packet *packet = queue->waiting; packet != nullptr; packet = packet->next) {
                 pass_to_link(own, queue, packet, true);
             }
             break;
@@ -342,7 +342,7 @@ static void connect_link(struct sim_link *own)
     if (own->connection > 1) {
         sim_log(sim.current->name, "connect", "\"link\":\"%s\"", own->link->name);
     }
-    if (own->link->on_state != NULL) {
+    if (own->link->on_state != nullptr) {
         own->link->on_state(own->link, &state);
     }
 }
@@ -355,16 +355,16 @@ static void cut(struct sim_link *own, bool orderly)
     own->link->connected = false;
     DL_CONCAT(own->unconfirmed, own->unsent);
     own->unsent = own->unconfirmed;
-    own->unconfirmed = NULL;
+    own->unconfirmed = nullptr;
     for (struct sim_queue *queue = network.queues; queue < network.queues + network.count; queue++) {
         if (queue->owner != own) {
             continue;
         }
-        queue->owner = NULL;
+        queue->owner = nullptr;
         if (queue->is_temporary) {
             delete_queue(queue);
         }
-        while (queue->received != NULL) {
+        while (queue->received != nullptr) {
             struct packet *packet = take_first(&queue->received);
             bool is_among_lost = packet->acknowledged + lost_acknowledgements > own->acknowledgements;
             if (packet->acknowledged == 0 || is_among_lost) {
@@ -378,7 +378,7 @@ static void fail_publishes(struct sim_link *own)
 {
     struct packet *packet = own->unsent;
 
-    for (own->unsent = NULL; packet != NULL; packet = packet->next) {
+    for (own->unsent = nullptr; packet != nullptr; packet = packet->next) {
         packet->publish->on_done(packet->publish, ERROR_BROKER);
     }
 }
@@ -390,7 +390,7 @@ static void disconnect_link(struct sim_link *own, const char *reason)
     if (own->link->forget) {
         fail_publishes(own);
     }
-    if (own->link->on_state != NULL) {
+    if (own->link->on_state != nullptr) {
         own->link->on_state(own->link, &(struct amqp_connection_state){.broker = "broker", .reason = reason});
     }
 }
@@ -398,11 +398,11 @@ static void disconnect_link(struct sim_link *own, const char *reason)
 void network_drop(struct sim_process *process)
 {
     for (unsigned i = 0; i < SIM_LINKS; i++) {
-        if (process->open.links[i] != NULL) {
+        if (process->open.links[i] != nullptr) {
             cut(process->open.links[i], false);
         }
     }
-    if (process->open.multicast != NULL) {
+    if (process->open.multicast != nullptr) {
         delete_queue(network.inboxes[process->number][0]);
     }
 }
@@ -417,7 +417,7 @@ void network_wipe(void)
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
         for (unsigned i = 0; i < SIM_LINKS; i++) {
             struct sim_link *own = process->open.links[i];
-            if (own != NULL && own->link->connected) {
+            if (own != nullptr && own->link->connected) {
                 process_call(process, lose_broker, own);
             }
         }
@@ -453,8 +453,8 @@ int multicast_send(struct multicast *multicast, struct text bytes, struct error 
 
     *packet = (struct packet){.body = copy_text(bytes), .exchange = "group", .sender = sim.current->number};
     /* The other nodes would drop a datagram for one node, so their copies need no steps. */
-    struct message *message = message_decode(bytes, MESSAGE_DATAGRAM_MAX, NULL);
-    if (message != NULL && message->route.receiver_id.bytes != NULL) {
+    struct message *message = message_decode(bytes, MESSAGE_DATAGRAM_MAX, nullptr);
+    if (message != nullptr && message->route.receiver_id.bytes != nullptr) {
         packet->exchange = "";
         packet->routing_key = copy_text(message->route.receiver_id).bytes;
     }
@@ -516,14 +516,14 @@ void fault_link_close(struct fault_link *link)
 
 static bool consumes(const struct sim_process *process, const struct sim_queue *queue)
 {
-    if (queue == NULL) {
+    if (queue == nullptr) {
         return false;
     }
-    if (process->open.multicast != NULL) {
+    if (process->open.multicast != nullptr) {
         return true;
     }
     const struct sim_link *owner = queue->owner;
-    bool is_own = owner != NULL && (owner == process->open.links[0] || owner == process->open.links[1]);
+    bool is_own = owner != nullptr && (owner == process->open.links[0] || owner == process->open.links[1]);
     return is_own && !owner->link->closing;
 }
 
@@ -545,10 +545,10 @@ static void offer_packets(const struct sim_process *process, unsigned inbox)
     const struct sim_queue *queue = network.inboxes[process->number][inbox];
     bool numbered = sim_has(HAS_NUMBERS) && process->number < SIM_NODES && inbox == 0;
     unsigned most = numbered || sim_has(HAS_DATAGRAMS) ? OVERTAKE_MAX : 1;
-    unsigned seen[SIM_PROCESSES_MAX] = {0};
-    const struct packet *packet = consumes(process, queue) ? queue->waiting : NULL;
+    unsigned seen[SIM_PROCESSES_MAX] = {};
+    const struct packet *packet = consumes(process, queue) ? queue->waiting : nullptr;
 
-    for (unsigned i = 0; packet != NULL && i < WINDOW; packet = packet->next, i++) {
+    for (unsigned i = 0; packet != nullptr && i < WINDOW; packet = packet->next, i++) {
         unsigned nth = seen[packet->sender]++;
         if (nth < most) {
             unsigned weight = is_slow(packet->sender, process->number) ? WEIGHT_SLOW_RECEIPT : WEIGHT_USUAL;
@@ -561,23 +561,23 @@ static void offer_packets(const struct sim_process *process, unsigned inbox)
  * torn packet. */
 static bool is_locked_out(const struct sim_process *process, const struct sim_link *own)
 {
-    if (own->lock != NULL && own->lock->owner != NULL) {
+    if (own->lock != nullptr && own->lock->owner != nullptr) {
         return true;
     }
-    return network.torn != NULL && process->number >= SIM_NODES && network.torn->sender != process->number;
+    return network.torn != nullptr && process->number >= SIM_NODES && network.torn->sender != process->number;
 }
 
 void network_offer(const struct sim_process *process, bool connects)
 {
     for (unsigned i = 0; i < SIM_LINKS; i++) {
         const struct sim_link *own = process->open.links[i];
-        if (own == NULL) {
+        if (own == nullptr) {
             continue;
         }
-        if (own->link->connected && own->unsent != NULL) {
+        if (own->link->connected && own->unsent != nullptr) {
             sim_offer(WEIGHT_QUICK, STEP_PUBLISH, process, i);
         }
-        if (own->unconfirmed != NULL) {
+        if (own->unconfirmed != nullptr) {
             sim_offer(WEIGHT_USUAL, STEP_CONFIRM, process, i);
         }
 
@@ -598,23 +598,23 @@ void network_offer_faults(const struct sim_process *process)
 
     for (unsigned i = 0; i < SIM_LINKS; i++) {
         const struct sim_link *own = process->open.links[i];
-        if (own == NULL || !own->link->connected) {
+        if (own == nullptr || !own->link->connected) {
             continue;
         }
-        bool is_publishing = own->unconfirmed != NULL || own->unsent != NULL;
+        bool is_publishing = own->unconfirmed != nullptr || own->unsent != nullptr;
         sim_offer(is_publishing ? WEIGHT_BUSY_DISCONNECT : WEIGHT_FAULT, STEP_DISCONNECT, process, i);
-        if (process->number >= SIM_NODES && own->unsent != NULL && network.torn == NULL) {
+        if (process->number >= SIM_NODES && own->unsent != nullptr && network.torn == nullptr) {
             sim_offer(WEIGHT_BROKER_DEATH, STEP_KILL_BROKER, process, i);
         }
-        if (process->number < SIM_NODES && !sim.no_recovery && queue != NULL && queue->owner == own) {
+        if (process->number < SIM_NODES && !sim.no_recovery && queue != nullptr && queue->owner == own) {
             sim_offer(WEIGHT_FAULT, STEP_DELETE_QUEUE, process, i);
         }
     }
-    if (process->open.multicast != NULL && queue != NULL) {
-        if (queue->received != NULL) {
+    if (process->open.multicast != nullptr && queue != nullptr) {
+        if (queue->received != nullptr) {
             sim_offer(WEIGHT_FAULT, STEP_REPEAT, process, 0);
         }
-        if (queue->waiting != NULL && sim_has(HAS_DATAGRAMS)) {
+        if (queue->waiting != nullptr && sim_has(HAS_DATAGRAMS)) {
             sim_offer(WEIGHT_LOSS, STEP_LOSE, process, 0);
         }
     }
@@ -626,7 +626,7 @@ static void receive(struct sim_process *process, unsigned identity)
     unsigned inbox = identity % INBOXES;
     struct sim_queue *queue = network.inboxes[process->number][inbox];
     struct packet *packet = queue->waiting;
-    unsigned seen[SIM_PROCESSES_MAX] = {0};
+    unsigned seen[SIM_PROCESSES_MAX] = {};
 
     while (identify_packet(inbox, packet->sender, seen[packet->sender]) != identity) {
         seen[packet->sender]++;
@@ -634,14 +634,14 @@ static void receive(struct sim_process *process, unsigned identity)
     }
     DL_DELETE(queue->waiting, packet);
     DL_PREPEND(queue->received, packet);
-    if (process->open.multicast == NULL) {
+    if (process->open.multicast == nullptr) {
         pass_to_link(queue->owner, queue, packet, false);
         return;
     }
     if (packet->again) {
         log_fault(process, "duplicate", packet);
     }
-    process->open.multicast->on_datagram(process->open.multicast, packet->body, NULL);
+    process->open.multicast->on_datagram(process->open.multicast, packet->body, nullptr);
 }
 
 void network_take_step(void *argument)
@@ -671,8 +671,8 @@ void network_take_step(void *argument)
     case STEP_CLOSE:
         cut(own, true);
         fail_publishes(own);
-        process->open.links[step->item] = NULL;
-        if (own->link->on_closed != NULL) {
+        process->open.links[step->item] = nullptr;
+        if (own->link->on_closed != nullptr) {
             own->link->on_closed(own->link);
         }
         break;
@@ -693,6 +693,6 @@ void network_take_step(void *argument)
     default: /* STEP_REPEAT */
         do {
             requeue(queue, take_first(&queue->received));
-        } while (queue->received != NULL && random_below(&sim.step_random, 2) == 0);
+        } while (queue->received != nullptr && random_below(&sim.step_random, 2) == 0);
     }
 }

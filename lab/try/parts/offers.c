@@ -18,7 +18,7 @@ void offers_clear(void)
 void sim_offer(unsigned weight, enum sim_step kind, const struct sim_process *process, unsigned item)
 {
     /* The exhaustive search has clients at the first two nodes only. */
-    bool is_left_out = sim.trial->path != NULL && kind == STEP_SUBMIT && process->number == SIM_NODES - 1;
+    bool is_left_out = sim.trial->path != nullptr && kind == STEP_SUBMIT && process->number == SIM_NODES - 1;
 
     if (offers.count < OFFERS_MAX && !is_left_out) {
         offers.steps[offers.count] = (struct try_step){kind, process->number, item};
@@ -61,7 +61,7 @@ const struct try_step *offers_choose_recorded(const struct try_run *run, size_t 
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The exhaustive search branches only at client steps and at receipts of the first two nodes. It takes all

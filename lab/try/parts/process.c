@@ -38,7 +38,7 @@ const char *__wrap_getenv(const char *name)
     if (strcmp(name, "LOG_FORMAT") == 0) {
         return "json";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Each reading adds a millisecond, so that the times of log lines give their order. */
@@ -78,7 +78,7 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 {
     static char machine[] = "simulation";
 
-    if (strstr(path, "/boot_id") != NULL) {
+    if (strstr(path, "/boot_id") != nullptr) {
         return fmemopen(machine, strlen(machine), "r");
     }
     return fopen(path, mode);
@@ -115,15 +115,15 @@ static bool has_member(struct text answer, const char *wanted)
     return is_found;
 }
 
-/* Returns the first field that no answer has had, including this one; or NULL. */
+/* Returns the first field that no answer has had, including this one; or nullptr. */
 static const char *find_lacking_state(struct text answer)
 {
-    const char *lacking = NULL;
+    const char *lacking = nullptr;
 
     for (struct state_field *field = state_fields; field < state_fields + COUNT_OF(state_fields); field++) {
         if (sim_has(field->ability) && !field->is_reported) {
             field->is_reported = has_member(answer, field->name);
-            if (!field->is_reported && lacking == NULL) {
+            if (!field->is_reported && lacking == nullptr) {
                 lacking = field->name;
             }
         }
@@ -150,7 +150,7 @@ static struct text shorten_stamp(struct text line, char room[LONG_LINE])
     const char *found = memmem(line.bytes, line.length, field, strlen(field));
     struct text stamp;
 
-    if (found == NULL) {
+    if (found == nullptr) {
         return line;
     }
     int before = (int)(found - line.bytes) + (int)strlen(field);
@@ -180,7 +180,7 @@ static void add_line(struct text line)
     memcpy(end, line.bytes, line.length);
     end[line.length] = '\n';
     trial->result.log_length += line.length + 1;
-    if (trial->on_line != NULL) {
+    if (trial->on_line != nullptr) {
         trial->on_line(line);
     }
 }
@@ -215,10 +215,10 @@ static int64_t epoch_in(struct text line)
         return MESSAGE_NO_EPOCH;
     }
     const char *found = memmem(line.bytes, line.length, field, strlen(field));
-    if (found == NULL) {
+    if (found == nullptr) {
         return MESSAGE_NO_EPOCH;
     }
-    return strtoll(found + strlen(field), NULL, 10);
+    return strtoll(found + strlen(field), nullptr, 10);
 }
 
 static bool has_field(struct text line, const char *name)
@@ -232,13 +232,13 @@ static uint32_t bit_of_value(struct text line)
     static const char field[] = ",\"value\":\"";
     const char *found = memmem(line.bytes, line.length, field, strlen(field));
 
-    if (found == NULL || !has_field(line, "message_uuid")) {
+    if (found == nullptr || !has_field(line, "message_uuid")) {
         return 0;
     }
     return 1U << ((unsigned char)found[strlen(field)] % 32);
 }
 
-/* Returns the node that has turned a leader away, according to that leader's last line; or NULL. */
+/* Returns the node that has turned a leader away, according to that leader's last line; or nullptr. */
 static struct sim_process *find_stranger(struct text line)
 {
     for (struct sim_process *node = sim.processes; node < sim.processes + sim.count; node++) {
@@ -246,7 +246,7 @@ static struct sim_process *find_stranger(struct text line)
             return node;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void take_line(struct log_watcher *watcher, enum log_level level, const char *event, struct text line)
@@ -270,7 +270,7 @@ static void take_line(struct log_watcher *watcher, enum log_level level, const c
         }
     } else if (strcmp(event, "stop") == 0) {
         process->turned_away_by = find_stranger(line);
-        sim.has_logged_loss |= process->turned_away_by != NULL; /* one of the two stores must give way */
+        sim.has_logged_loss |= process->turned_away_by != nullptr; /* one of the two stores must give way */
     } else if (strcmp(event, "hold") == 0) {
         process->holds = true;
     } else if (strcmp(event, "recover") == 0 && level >= LOG_WARNING) {
@@ -315,7 +315,7 @@ static struct program_copy {
 } copies[SIM_PROCESSES_MAX];
 
 static ucontext_t scheduler;
-static jmp_buf *callback_exit; /* NULL outside callbacks */
+static jmp_buf *callback_exit; /* nullptr outside callbacks */
 
 void process_register(int (*run)(int argc, char **argv), void (*reset_statics)(void))
 {
@@ -339,13 +339,13 @@ void runtime_run(struct runtime *runtime)
 
 void runtime_close(struct runtime *runtime)
 {
-    sim.current->open.runtime = NULL;
+    sim.current->open.runtime = nullptr;
 }
 
 void __wrap__exit(int status)
 {
     sim.current->up = false;
-    if (callback_exit != NULL) {
+    if (callback_exit != nullptr) {
         longjmp(*callback_exit, 1);
     }
     setcontext(&scheduler);
@@ -353,7 +353,7 @@ void __wrap__exit(int status)
 
 static void run_main(void)
 {
-    char *arguments[] = {"ordem", (char *)sim.current->role, NULL};
+    char *arguments[] = {"ordem", (char *)sim.current->role, nullptr};
 
     __wrap__exit(copies[sim.current->number].run(2, arguments));
 }
@@ -383,8 +383,8 @@ void process_call(struct sim_process *process, void (*callback)(void *), void *a
     if (setjmp(exited) == 0) {
         callback(argument);
     }
-    callback_exit = NULL;
-    if (process->up && process->open.runtime == NULL) {
+    callback_exit = nullptr;
+    if (process->up && process->open.runtime == nullptr) {
         swapcontext(&scheduler, &copies[process->number].context);
     }
 }

@@ -25,7 +25,7 @@ static struct scheduler {
     struct random random;
     unsigned steps;
     bool has_faults, may_wait_long, deleted_queue, wiped_disk;
-    const struct sim_process *left_out; /* stays down or paused while the run heals; or NULL */
+    const struct sim_process *left_out; /* stays down or paused while the run heals; or nullptr */
     size_t replayed;
 } scheduler;
 
@@ -42,7 +42,7 @@ static void offer_work(bool repairs)
         }
         if (sim_runs(process)) {
             network_offer(process, repairs);
-            if (process->open.write != NULL) {
+            if (process->open.write != nullptr) {
                 sim_offer(12, STEP_WRITE, process, 0);
             }
         } else if (repairs && process->paused) {
@@ -75,7 +75,7 @@ static void offer_faults(void)
                 sim_offer(60, STEP_WAIT, process, 0);
             }
             if ((crashes || process->number >= SIM_NODES) && network_may_kill(process)) {
-                sim_offer(process->open.write != NULL ? 6 : 2, STEP_KILL, process, 0);
+                sim_offer(process->open.write != nullptr ? 6 : 2, STEP_KILL, process, 0);
             }
         }
     }
@@ -100,7 +100,7 @@ static void clean_up(struct sim_process *process)
     if (!process->up) {
         network_drop(process);
         clients_drop(process);
-        process->open = (struct sim_handles){0};
+        process->open = (struct sim_handles){};
         process->paused = false;
         process->misses_some = true;
         sim.changed_ms = sim.now_ms;
@@ -121,7 +121,7 @@ static void wipe_disk(struct sim_process *process, bool restores_old_copy)
     log_lab("wipe", process);
     process->gets_old_disk = restores_old_copy;
     if (!restores_old_copy) {
-        process->disk = NULL;
+        process->disk = nullptr;
     }
     scheduler.wiped_disk = true;
 }
@@ -134,13 +134,13 @@ static void follow_advice(struct sim_process *leader)
 
     kill_process(loser);
     wipe_disk(loser, false);
-    leader->turned_away_by = NULL;
+    leader->turned_away_by = nullptr;
     leader->has_changed_folder = true;
 }
 
 static void start_process(struct sim_process *process)
 {
-    if (process->turned_away_by != NULL) {
+    if (process->turned_away_by != nullptr) {
         follow_advice(process);
     }
     if (process->started) {
@@ -339,16 +339,16 @@ static bool ends_early(const struct try_run *run)
            follower->epoch != MESSAGE_NO_EPOCH;
 }
 
-/* Returns NULL if no step is left. */
+/* Returns nullptr if no step is left. */
 static const struct try_step *choose_step(struct try_trial *trial)
 {
     if (!offers_exist()) {
-        return NULL;
+        return nullptr;
     }
-    if (trial->replay != NULL) {
+    if (trial->replay != nullptr) {
         return offers_choose_recorded(trial->replay, &scheduler.replayed);
     }
-    if (trial->path != NULL) {
+    if (trial->path != nullptr) {
         return offers_choose_on_path(trial->path);
     }
     return offers_choose_randomly(&scheduler.random);
@@ -362,18 +362,18 @@ static void run_chaos(struct try_trial *trial)
 
     sim.chaos = true;
     while (run->count < most && !trial->result.endless && !ends_early(run)) {
-        bool with_faults = trial->replay != NULL || random_below(&scheduler.random, odds) == 0;
+        bool with_faults = trial->replay != nullptr || random_below(&scheduler.random, odds) == 0;
         offer_work(true);
         if (offers_exist() || run->faults >= TRY_CRASHES) {
             if (scheduler.has_faults && with_faults) {
                 offer_faults();
             }
-            if (trial->path == NULL) {
+            if (trial->path == nullptr) {
                 sim_offer(run->faults >= TRY_CRASHES ? 4 : 1, STEP_TICK, sim.processes, 0);
             }
         }
         const struct try_step *step = choose_step(trial);
-        if (step == NULL) {
+        if (step == nullptr) {
             break;
         }
         run->steps[run->count++] = *step;
@@ -407,7 +407,7 @@ static void heal(void)
     }
 }
 
-/* The functions check_… end a run. Each returns a problem that the judge cannot see, or NULL. */
+/* The functions check_… end a run. Each returns a problem that the judge cannot see, or nullptr. */
 
 /* A node that crashed or lost its queue may get a command only as part of a state. A waiting client then
  * times out and retries. */
@@ -415,12 +415,12 @@ static const char *check_clients(void)
 {
     heal();
     if (!sim_has(HAS_NUMBERS) || sim.calls.answered == sim.calls.submitted) {
-        return NULL;
+        return nullptr;
     }
     if (scheduler.deleted_queue || sim.calls.answered + sim.calls.repeating == sim.calls.submitted) {
         wait_without_repairs(LONG_WAIT_MS);
     }
-    return sim.calls.answered < sim.calls.submitted ? N_("a client never gets an answer") : NULL;
+    return sim.calls.answered < sim.calls.submitted ? N_("a client never gets an answer") : nullptr;
 }
 
 /* node2 has lost the first command. It must deliver all later ones. */
@@ -433,7 +433,7 @@ static const char *check_gap(void)
         return N_("a node stays blocked behind a permanently lost command: its rule must ask for "
                   "recovery, and then give up");
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Two leaders may lose each other's updates. But one must remain, and all nodes must follow it. */
@@ -462,7 +462,7 @@ static const char *check_leaders(void)
     if (!clients_see_equal_stores()) {
         return N_("two leaders were started, and in the end the stores differ");
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Lets time pass until no process has delivered, started or exited for `ms`. */
@@ -553,7 +553,7 @@ static const char *check_empty_broker(unsigned last_command)
     sim_log("broker", "wipe", "\"target\":\"broker\"");
     network_wipe();
     bool is_kept = makes_progress() && has_reached_all(last_command);
-    return is_kept ? NULL : N_("a command is lost after the broker has lost its data");
+    return is_kept ? nullptr : N_("a command is lost after the broker has lost its data");
 }
 
 /* The user starts afresh, but forgets node2, which is paused. It must not bring back its old store. */
@@ -574,9 +574,10 @@ static const char *check_forgotten_node(void)
     settle(true);
     take_step((struct try_step){STEP_SUBMIT, 0});
     heal();
-    scheduler.left_out = NULL;
+    scheduler.left_out = nullptr;
     heal();
-    return has_reached_all(new_command) ? NULL : N_("a node of an earlier run erases or ignores a new write");
+    return has_reached_all(new_command) ? nullptr
+                                        : N_("a node of an earlier run erases or ignores a new write");
 }
 
 /* A node that answers PRINT has every acknowledged command, even after a loss. */
@@ -587,7 +588,7 @@ static const char *check_reads(void)
             return N_("a node answers PRINT with a store that lacks an acknowledged command");
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A different write with a known id is refused, or takes effect. In half of the runs, its node has just
@@ -601,7 +602,7 @@ static const char *check_reused_id(void)
         start_process(node);
     }
     if (!node->up) {
-        return NULL; /* start_process has reported that */
+        return nullptr; /* start_process has reported that */
     }
     const struct grpc_call *call = clients_reuse_id(node);
     heal();
@@ -609,7 +610,7 @@ static const char *check_reused_id(void)
         wait_for_recovery();
     }
     bool is_kept = !node->up || clients_keep_promise(node, call);
-    return is_kept ? NULL : N_("a write that reuses an id gets ok, and has no effect");
+    return is_kept ? nullptr : N_("a write that reuses an id gets ok, and has no effect");
 }
 
 /* The leader is replaced by one with another group's log. The followers must keep the last command. */
@@ -621,7 +622,7 @@ static const char *check_foreign_log(unsigned last_command)
     leader->gets_foreign_disk = leader->absent = true;
     start_process(leader);
     heal();
-    return has_reached_all(last_command) ? NULL
+    return has_reached_all(last_command) ? nullptr
                                          : N_("a leader with another group's log erases this group's data");
 }
 
@@ -643,7 +644,8 @@ static const char *check_empty_leader(unsigned last_command)
         wait_without_repairs(2 * ROUND_MS);
     }
     heal();
-    return has_reached_all(last_command) ? NULL : N_("a leader with an empty log erases this group's data");
+    return has_reached_all(last_command) ? nullptr
+                                         : N_("a leader with an empty log erases this group's data");
 }
 
 /* Ends a run with the slips of a user. */
@@ -653,7 +655,7 @@ static const char *check_slips(void)
     const char *problem =
         sim_has(HAS_SEQUENCER) ? check_empty_broker(last_command) : check_empty_leader(last_command);
 
-    if (problem != NULL) {
+    if (problem != nullptr) {
         return problem;
     }
     return sim_has(HAS_SEQUENCER) ? check_forgotten_node() : check_foreign_log(last_command);
@@ -684,16 +686,16 @@ static const char *check_limits(void)
     if (sim_has(HAS_SEQUENCER) && !sim.has_logged_loss && !survives_restart_of_nodes()) {
         return N_("the restarted nodes lack commands, although the sequencer has kept running");
     }
-    const char *problem = sim_has(HAS_SEQUENCER) ? check_reads() : NULL;
-    if (problem == NULL) {
+    const char *problem = sim_has(HAS_SEQUENCER) ? check_reads() : nullptr;
+    if (problem == nullptr) {
         problem = check_reused_id();
     }
-    return problem != NULL ? problem : check_slips();
+    return problem != nullptr ? problem : check_slips();
 }
 
 void sim_run(struct try_trial *trial)
 {
-    const char *problem = NULL;
+    const char *problem = nullptr;
     unsigned deliveries = 0;
 
     begin(trial);
@@ -715,7 +717,7 @@ void sim_run(struct try_trial *trial)
         }
     }
     settle(false);
-    if (trial->result.problem == NULL && deliveries > 0) {
+    if (trial->result.problem == nullptr && deliveries > 0) {
         trial->result.problem = problem;
     }
 }

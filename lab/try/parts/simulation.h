@@ -64,7 +64,7 @@ struct sim_process {
     int64_t epoch; /* of the last state that it installed */
     struct sim_disk *disk;
     bool gets_foreign_disk;             /* at its next start, its disk has another group's log */
-    struct sim_process *turned_away_by; /* the node of another group that has made it exit, or NULL */
+    struct sim_process *turned_away_by; /* the node of another group that has made it exit, or nullptr */
     bool has_changed_folder;            /* its user has answered such an exit with another DATA_DIR */
     bool gets_old_disk; /* at its next start, its disk is a copy that has only the group's id */
 
@@ -75,7 +75,7 @@ struct sim_process {
         struct prompt *prompt;
         struct multicast *multicast;
         struct sim_link *links[SIM_LINKS];
-        void (*write)(void *); /* completes a write to the disk; NULL if none is pending */
+        void (*write)(void *); /* completes a write to the disk; nullptr if none is pending */
     } open;
 };
 
@@ -132,7 +132,8 @@ const struct try_step *offers_choose_first(void);
 const struct try_step *offers_choose_randomly(struct random *random);
 const struct try_step *offers_choose_on_path(struct try_path *path);
 
-/* Returns the first possible step of the run from `*next` on, and advances `*next`; NULL if none is left. */
+/* Returns the first possible step of the run from `*next` on, and advances `*next`; nullptr if none is left.
+ */
 const struct try_step *offers_choose_recorded(const struct try_run *run, size_t *next);
 
 /* ---- heap.c ---- */

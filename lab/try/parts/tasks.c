@@ -58,7 +58,7 @@ int main(int argc, char **argv)
     sim.abilities = plan->abilities;
     struct try_task task = task_of_part(plan);
     for (size_t i = 0; i < COUNT_OF(exercises); i++) {
-        if (strstr(basename(argv[0]), exercises[i].name) != NULL) {
+        if (strstr(basename(argv[0]), exercises[i].name) != nullptr) {
             task = exercises[i];
             sim.is_exercise = true;
         }

@@ -2,36 +2,36 @@
 
 #include "lab/try/paxos/paxos_checks.h"
 
-/* Returns NULL if the client has made no such write. */
+/* Returns nullptr if the client has made no such write. */
 static struct world_operation *find_write(uint64_t client, uint64_t timestamp)
 {
     if (timestamp < 1 || timestamp > world.operations_count) {
-        return NULL;
+        return nullptr;
     }
     struct world_operation *operation = &world.operations[timestamp - 1];
     bool matches = operation->judged.is_write && operation->client + 1 == client;
-    return matches ? operation : NULL;
+    return matches ? operation : nullptr;
 }
 
 static struct world_operation *find_command(const struct client_command *command)
 {
     struct world_operation *first = find_write(command->client, command->timestamp);
     bool is_twin =
-        first != NULL && first->twin != NULL && first->twin->judged.value == world_value_of(command);
+        first != nullptr && first->twin != nullptr && first->twin->judged.value == world_value_of(command);
 
     return is_twin ? first->twin : first;
 }
 
 void client_complete(struct world_operation *operation)
 {
-    operation->learner = NULL;
+    operation->learner = nullptr;
     if (operation->judged.completed == REGISTER_NEVER) {
         operation->judged.completed = ++world.moment;
         RECORD(RECORD_MAIN,
                operation->judged.is_write ? _("client-%u gets OK for value %u") : _("client-%u reads %u"),
                operation->client + 1, operation->judged.value);
         if (world.current[operation->client] == operation) {
-            world.current[operation->client] = NULL;
+            world.current[operation->client] = nullptr;
         }
     }
 }
@@ -67,8 +67,8 @@ void clients_read(struct paxos_member *learner)
 {
     for (unsigned client = 0; client < WORLD_CLIENTS; client++) {
         struct world_operation *read = world.current[client];
-        if (read != NULL && read->learner == learner && read->instance <= learner->learner.applied) {
-            read->learner = NULL;
+        if (read != nullptr && read->learner == learner && read->instance <= learner->learner.applied) {
+            read->learner = nullptr;
             if (world.options.stores > 0) {
                 read_at_store(learner, world_token(read));
             } else {
@@ -104,7 +104,7 @@ void clients_notice_crash(const struct paxos_member *member)
         if (member->role == TO_PROPOSERS) {
             operation->owing &= ~members_bit(member->id);
         } else if (operation->learner == member) {
-            operation->learner = NULL;
+            operation->learner = nullptr;
         }
     }
 }
@@ -139,7 +139,7 @@ static void answer_applied(struct paxos_member *learner, const struct paxos_acti
     const struct client_command *command = &action->value->commands[action->command];
     struct world_operation *write = find_command(command);
 
-    if (write == NULL || write->asked == 0 || command->length != sizeof write->judged.value) {
+    if (write == nullptr || write->asked == 0 || command->length != sizeof write->judged.value) {
         recorder_violation(PAXOS_VALIDITY, _("%s applies a value that no client wrote"), learner->name);
         return;
     }
@@ -158,9 +158,9 @@ static void answer_applied(struct paxos_member *learner, const struct paxos_acti
 /* The proposer reports that a value is decided, or that its outcome is unknown. */
 static void answer_value(const struct paxos_member *proposer, const struct value *value, bool is_decided)
 {
-    for (size_t i = 0; value != NULL && i < value->count; i++) {
+    for (size_t i = 0; value != nullptr && i < value->count; i++) {
         struct world_operation *write = find_command(&value->commands[i]);
-        if (write != NULL) {
+        if (write != nullptr) {
             write->owing &= ~members_bit(proposer->id);
             if (is_decided && !world.options.reuses_ids) {
                 write->decided = true;
@@ -172,9 +172,9 @@ static void answer_value(const struct paxos_member *proposer, const struct value
 
 static void answer_refused(const struct paxos_member *proposer, struct world_operation *write)
 {
-    if (write != NULL && write->twin != NULL) { /* the refusal does not say which of the two it means */
+    if (write != nullptr && write->twin != nullptr) { /* the refusal does not say which of the two it means */
         write->twin->owing &= ~members_bit(proposer->id);
-    } else if (write != NULL) {
+    } else if (write != nullptr) {
         write->owing &= ~members_bit(proposer->id);
         write->refused++;
         RECORD(RECORD_DETAIL, _("client-%u gets a refusal for value %u"), write->client + 1,

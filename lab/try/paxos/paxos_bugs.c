@@ -83,7 +83,7 @@ bool distort_receive(struct paxos_member *member, const struct paxos_message *me
     enum paxos_variant variant = world.options.variant;
 
     if (message->type == PAXOS_LIST_REPLY && proposer->checks_list && ignores_member_list(member)) {
-        proposer->members = (struct membership){0};
+        proposer->members = (struct membership){};
         proposer->checks_list = false;
         proposer_prepare(proposer, world.step, &world.actions);
         member_perform(member);
@@ -114,13 +114,13 @@ void distort_action(struct paxos_member *member, struct paxos_action *action)
     if (variant == PAXOS_APPLIES_TWICE && action->type == PAXOS_REPEATED) {
         action->type = PAXOS_APPLY;
     } else if (variant == PAXOS_REFUSES_LATE && action->type == PAXOS_UNKNOWN) {
-        for (size_t i = 0; action->value != NULL && i < action->value->count; i++) {
+        for (size_t i = 0; action->value != nullptr && i < action->value->count; i++) {
             const struct client_command *command = &action->value->commands[i];
             client_answered(member, &(struct paxos_action){PAXOS_REFUSE, .client = command->client,
                                                            .token = command->timestamp});
         }
     } else if (variant == PAXOS_KEEPS_SILENT && action->type == PAXOS_UNKNOWN) {
         value_release(action->value);
-        action->value = NULL;
+        action->value = nullptr;
     }
 }

@@ -11,7 +11,7 @@ static bool is_majority(uint32_t set)
 
 static bool value_equal(const struct value *a, const struct value *b)
 {
-    bool equal = a != NULL && b != NULL && a->count == b->count;
+    bool equal = a != nullptr && b != nullptr && a->count == b->count;
 
     for (size_t i = 0; equal && i < a->count; i++) {
         const struct client_command *x = &a->commands[i];

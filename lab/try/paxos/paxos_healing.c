@@ -68,7 +68,7 @@ static bool is_done(void)
         return false;
     }
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
-        if (world.current[i] != NULL) {
+        if (world.current[i] != nullptr) {
             return false;
         }
     }
@@ -113,7 +113,7 @@ static void heal_round(struct random *random, unsigned round)
     }
     settle(random);
     for (unsigned i = 0; i < WORLD_CLIENTS && (round + 1) % RETRY_ROUNDS == 0; i++) {
-        if (world.current[i] != NULL) {
+        if (world.current[i] != nullptr) {
             client_act(i + WORLD_CLIENTS *
                                random_below(random, UINT64_MAX / 16)); /* this draw selects client i */
         }
@@ -132,7 +132,7 @@ static bool learner_has_forgotten_instances(void)
     /* A checkpoint that is still in the network will make the acceptors forget more. */
     for (size_t i = 0; i < world.packets_count; i++) {
         const struct paxos_message *message = world.packets[i].message;
-        if (message != NULL && message->type == PAXOS_CHECKPOINT) {
+        if (message != nullptr && message->type == PAXOS_CHECKPOINT) {
             forgotten = MAX(forgotten, message->instance);
         }
     }
@@ -152,7 +152,7 @@ static void restart_members(void)
         [TO_ACCEPTORS] = world.mix.bootstraps ? acceptors : members_majority(acceptors),
         [STORE_ROLE] = MIN(world.options.stores, 1),
     };
-    unsigned up[STORE_ROLE + 1] = {0};
+    unsigned up[STORE_ROLE + 1] = {};
 
     for (unsigned i = 0; i < world.count; i++) {
         up[world.members[i].role] += world.members[i].up && !world.members[i].is_new;
@@ -199,7 +199,7 @@ static void raise_firewalls(struct random *random)
 static void record_state(void)
 {
     for (unsigned i = 0; i < WORLD_CLIENTS; i++) {
-        if (world.current[i] != NULL) {
+        if (world.current[i] != nullptr) {
             RECORD(RECORD_MAIN, _("client-%u still waits for request %u"), i + 1,
                    (unsigned)(world.current[i] - world.operations) + 1);
         }

@@ -34,7 +34,7 @@ static void network_hang_up(const struct paxos_member *member)
 
     for (size_t i = 0; i < world.packets_count; i++) {
         struct paxos_packet packet = world.packets[i];
-        bool proposes = packet.message != NULL && packet.message->type == PAXOS_ACCEPT;
+        bool proposes = packet.message != nullptr && packet.message->type == PAXOS_ACCEPT;
         if (packet.to == member || (packet.from == member && !proposes)) {
             paxos_message_release(packet.message);
         } else {
@@ -73,9 +73,9 @@ static bool install_snapshot(struct paxos_member *learner, const struct world_sn
 
 static void offer_snapshot(const struct paxos_member *from, uint32_t id)
 {
-    struct paxos_member *to = id <= WORLD_LEARNERS ? &world.learners[id - 1] : NULL;
+    struct paxos_member *to = id <= WORLD_LEARNERS ? &world.learners[id - 1] : nullptr;
 
-    if (to != NULL && to->up && network_connects(to, from) && install_snapshot(to, &from->saved)) {
+    if (to != nullptr && to->up && network_connects(to, from) && install_snapshot(to, &from->saved)) {
         RECORD(RECORD_MAIN, _("%s gets a snapshot up to instance %llu"), to->name,
                (unsigned long long)from->saved.instance);
         world.counts.snapshots++;
@@ -108,7 +108,7 @@ static void write_record(struct paxos_member *member, struct paxos_record *recor
 {
     if (!distort_drops_record(record)) {
         *memory_add(member->records, member->written, member->capacity) = *record;
-        *record = (struct paxos_record){0};
+        *record = (struct paxos_record){};
     }
 }
 
@@ -119,7 +119,7 @@ void member_perform(struct paxos_member *member)
     struct paxos_actions actions = world.actions;
 
     assert(member->up && member->durable <= member->written);
-    world.actions = (struct paxos_actions){0};
+    world.actions = (struct paxos_actions){};
     for (size_t i = 0; i < actions.count; i++) {
         struct paxos_action *action = &actions.items[i];
         distort_action(member, action);
@@ -129,7 +129,7 @@ void member_perform(struct paxos_member *member)
             carry_out(member, action);
         } else {
             paxos_actions_add(&member->waiting, *action);
-            *action = (struct paxos_action){0};
+            *action = (struct paxos_action){};
         }
     }
     paxos_actions_clear(&actions);
@@ -279,14 +279,14 @@ static void stop(struct paxos_member *member)
     if (member->role == TO_PROPOSERS) {
         proposer_free(&member->proposer);
         outcomes_free(&member->outcomes);
-        member->proposer = (struct proposer){0};
+        member->proposer = (struct proposer){};
     } else if (member->role == TO_ACCEPTORS) {
         acceptor_free(&member->acceptor);
-        member->acceptor = (struct acceptor){0};
+        member->acceptor = (struct acceptor){};
     } else if (member->role == TO_LEARNERS) {
         learner_free(&member->learner);
-        member->learner = (struct learner){0};
-        member->coordinator = (struct coordinator){0};
+        member->learner = (struct learner){};
+        member->coordinator = (struct coordinator){};
     } else {
         store_free(&member->store);
     }
@@ -325,13 +325,13 @@ void member_lose_disk(struct paxos_member *member)
     if (member->role == TO_ACCEPTORS) {
         member->identity += WORLD_ACCEPTORS;
         member->is_new = true;
-        member->promised = (struct ballot){0};
+        member->promised = (struct ballot){};
         for (size_t i = 0; i < world.sent_count; i++) {
             world.sent[i].forgotten |= members_bit(member->id);
         }
     } else {
         sessions_free(&member->saved.sessions);
-        member->saved = (struct world_snapshot){0};
+        member->saved = (struct world_snapshot){};
         member->decided = 0;
         member->voted = 0;
         member->lost_writes = world.writes_count;
@@ -381,6 +381,6 @@ void member_join_cluster(struct paxos_member *member)
     }
     const struct membership members = membership_of(1, identities, world.options.acceptors);
     paxos_record_members(&world.actions, &members);
-    paxos_record(&world.actions, RECORD_BEGUN, (struct ballot){0}, 0, NULL);
+    paxos_record(&world.actions, RECORD_BEGUN, (struct ballot){}, 0, nullptr);
     member_install_records(member);
 }

@@ -22,8 +22,8 @@ static void describe_message(const struct paxos_message *message, struct buffer 
     for (size_t i = 0; i < message->count; i++) {
         const struct proposal *proposal = &message->proposals[i];
         buffer_add_format(out, " [%llu:%s", (unsigned long long)proposal->instance,
-                          proposal->value == NULL ? " no-op" : "");
-        for (size_t c = 0; proposal->value != NULL && c < proposal->value->count; c++) {
+                          proposal->value == nullptr ? " no-op" : "");
+        for (size_t c = 0; proposal->value != nullptr && c < proposal->value->count; c++) {
             unsigned number = world_value_of(&proposal->value->commands[c]);
             unsigned resource = world.operations[(number - 1) % WORLD_OPERATIONS].resource;
             buffer_add_format(out, " %c=%u", 'x' + (int)resource, number);
@@ -63,13 +63,16 @@ static uint64_t number_in_trace(const struct store_message *message)
 
 static void describe_store_message(const struct store_message *message, struct buffer *out)
 {
-    static const char *const types[] = {
-        [STORES_PREPARE] = "prepare",     [STORES_COMMIT] = "commit",       [STORES_COMPARE] = "finished",
-        [STORES_COMPLETE] = "complete",   [STORES_STATE] = "state",         [STORES_COPY] = "copy from store",
-        [STORES_GET_STATE] = "get state", [STORES_DOUBT] = "get outcome",   [STORES_OUTCOME] = "committed",
-        [STORES_READ] = "read",           [STORES_VALUE] = "value of write"};
-    static const char *const answers[] = {
-        [STORE_READY] = "ready", [STORE_BUSY] = "busy", [STORE_DONE] = "done", [STORE_UNKNOWN] = "unknown"};
+    static const char *const types[] = {[STORES_PREPARE] = "prepare",     [STORES_COMMIT] = "commit",
+                                        [STORES_COMPARE] = "finished",    [STORES_COMPLETE] = "complete",
+                                        [STORES_STATE] = "state",         [STORES_COPY] = "copy from store",
+                                        [STORES_GET_STATE] = "get state", [STORES_DOUBT] = "get outcome",
+                                        [STORES_OUTCOME] = "committed",   [STORES_READ] = "read",
+                                        [STORES_VALUE] = "value of write"};
+    static const char *const answers[] = {[STORE_READY] = "ready",
+                                          [STORE_BUSY] = "busy",
+                                          [STORE_DONE] = "done",
+                                          [STORE_UNKNOWN] = "unknown"};
 
     buffer_add_format(out, "%s %llu",
                       message->type == STORES_ANSWER ? answers[message->answer] : types[message->type],
@@ -79,9 +82,9 @@ static void describe_store_message(const struct store_message *message, struct b
 static void record_packet(const struct paxos_packet *packet, bool lost)
 {
     bool is_main; /* the packet belongs to one of the two phases of Paxos or of a commit */
-    struct buffer text = {0};
+    struct buffer text = {};
 
-    if (packet->message != NULL) {
+    if (packet->message != nullptr) {
         is_main = packet->message->type <= PAXOS_NACK;
         describe_message(packet->message, &text);
     } else {
@@ -153,10 +156,10 @@ void network_probe(struct paxos_member *proposer, uint64_t draw)
 
 static void receive_packet(const struct paxos_packet *packet, uint64_t draw)
 {
-    if (packet->message != NULL && is_ignored_heartbeat(packet)) {
+    if (packet->message != nullptr && is_ignored_heartbeat(packet)) {
         return;
     }
-    if (packet->message != NULL) {
+    if (packet->message != nullptr) {
         struct paxos_message *message = distort_message(packet);
         member_receive(packet->to, message, draw);
         paxos_message_release(message);

@@ -7,14 +7,14 @@
 
 void reuse_choose_id(struct world_operation *write)
 {
-    struct world_operation *last = NULL;
+    struct world_operation *last = nullptr;
 
     for (struct world_operation *earlier = world.operations; earlier < write; earlier++) {
         if (earlier->client == write->client && earlier->judged.is_write) {
             last = earlier;
         }
     }
-    bool has_own_id = last != NULL && last->timestamp == last->judged.value;
+    bool has_own_id = last != nullptr && last->timestamp == last->judged.value;
     if (has_own_id && last->owing == 0 && world.step % 2 == 0) {
         last->twin = write;
         write->timestamp = last->timestamp;
@@ -25,7 +25,7 @@ void reuse_choose_id(struct world_operation *write)
 
 static void answer(struct world_operation *write, const struct outcome *outcome)
 {
-    if (write == NULL || write->asked == 0) {
+    if (write == nullptr || write->asked == 0) {
         return;
     }
     if (!outcome_refuses(outcome, write->judged.value)) {
@@ -38,7 +38,7 @@ static void answer(struct world_operation *write, const struct outcome *outcome)
     world.counts.clashes++;
     check_refusal(write);
     if (world.current[write->client] == write) {
-        world.current[write->client] = NULL;
+        world.current[write->client] = nullptr;
     }
 }
 

@@ -14,7 +14,7 @@ static size_t gather_disks(struct change_disk *disks, uint64_t draw)
         member_restore_acceptor(member);
         disks[i] =
             (struct change_disk){.acceptor = member->acceptor, .was_member = !member->is_new, .stays = true};
-        member->acceptor = (struct acceptor){0};
+        member->acceptor = (struct acceptor){};
         if (!member->is_new && (draw >> i) % 2 == 0) {
             disks[count] = disks[i];
             disks[count++].stays = false;
@@ -29,7 +29,7 @@ static size_t gather_disks(struct change_disk *disks, uint64_t draw)
 /* Rewrites at most `most` disks, to simulate an interrupted change. */
 static void write_disks(struct change_disk *disks, size_t count, const struct acceptor *all, size_t most)
 {
-    struct paxos_actions records = {0};
+    struct paxos_actions records = {};
 
     succession_record(all, &records);
     for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {

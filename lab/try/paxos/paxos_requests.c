@@ -76,10 +76,10 @@ void client_act(uint64_t draw)
     bool is_write = more / 8 % 2 == 0;
     unsigned resource = (unsigned)(more / 16 % world.mix.resources);
 
-    if (world.current[client] == NULL || gives_up) {
+    if (world.current[client] == nullptr || gives_up) {
         begin_operation(client, is_write, resource);
     }
-    if (world.current[client] != NULL && proposer->up && proposer->firewall != FIREWALL_INCOMING) {
+    if (world.current[client] != nullptr && proposer->up && proposer->firewall != FIREWALL_INCOMING) {
         ask(world.current[client], proposer);
     }
 }

@@ -39,8 +39,9 @@ enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_RANDOM, STAGE_REUSED_IDS };
 /* Scripts use only some members of the world. */
 static bool takes_part(const struct paxos_member *member)
 {
-    static const unsigned counts[] = {
-        [TO_PROPOSERS] = PROPOSERS, [TO_ACCEPTORS] = ACCEPTORS, [TO_LEARNERS] = 1};
+    static const unsigned counts[] = {[TO_PROPOSERS] = PROPOSERS,
+                                      [TO_ACCEPTORS] = ACCEPTORS,
+                                      [TO_LEARNERS] = 1};
 
     return member->id <= counts[member->role];
 }

@@ -54,12 +54,13 @@ unsigned acceptors_with_new_disks(void)
 
 const char *paxos_type_name(enum paxos_type type)
 {
-    static const char *const names[] = {
-        [PAXOS_PREPARE] = "prepare",       [PAXOS_PROMISE] = "promise",     [PAXOS_ACCEPT] = "accept",
-        [PAXOS_ACCEPTED] = "accepted",     [PAXOS_NACK] = "refused",        [PAXOS_CONFIRM] = "confirm",
-        [PAXOS_CONFIRMED] = "confirmed",   [PAXOS_HEARTBEAT] = "heartbeat", [PAXOS_FETCH] = "fetch",
-        [PAXOS_CHECKPOINT] = "checkpoint", [PAXOS_LIST_REQUEST] = "meet",   [PAXOS_LIST_REPLY] = "met",
-        [PAXOS_STRANGER] = "stranger"};
+    static const char *const names[] = {[PAXOS_PREPARE] = "prepare",     [PAXOS_PROMISE] = "promise",
+                                        [PAXOS_ACCEPT] = "accept",       [PAXOS_ACCEPTED] = "accepted",
+                                        [PAXOS_NACK] = "refused",        [PAXOS_CONFIRM] = "confirm",
+                                        [PAXOS_CONFIRMED] = "confirmed", [PAXOS_HEARTBEAT] = "heartbeat",
+                                        [PAXOS_FETCH] = "fetch",         [PAXOS_CHECKPOINT] = "checkpoint",
+                                        [PAXOS_LIST_REQUEST] = "meet",   [PAXOS_LIST_REPLY] = "met",
+                                        [PAXOS_STRANGER] = "stranger"};
 
     return names[type];
 }
@@ -75,7 +76,7 @@ void network_post(struct paxos_packet packet)
     if (world.packets_count < WORLD_PACKETS) { /* a full network loses the packet */
         packet.sent = recorder_now();
         world.packets[world.packets_count++] = packet;
-        if (packet.message != NULL) {
+        if (packet.message != nullptr) {
             paxos_message_keep(packet.message);
         }
     }

@@ -67,8 +67,8 @@ enum store_message_type {
     STORES_GET_STATE, /* store → store: asks for the receiver's state */
     STORES_DOUBT,     /* store → learners: asks for the outcome of `write` */
     STORES_OUTCOME,   /* learner → store: `write` is committed */
-    STORES_READ,  /* learner → store: operation `token` reads, and must see the writes up to `complete` */
-    STORES_VALUE, /* store → learner: `answer`; operation `token` reads `write` */
+    STORES_READ,      /* learner → store: operation `token` reads, and must see the writes up to `complete` */
+    STORES_VALUE,     /* store → learner: `answer`; operation `token` reads `write` */
 };
 
 struct store_message {
@@ -92,7 +92,7 @@ struct store_call {
 
 struct paxos_packet {
     struct paxos_member *from, *to;
-    struct paxos_message *message; /* a reference; NULL for a message about stores */
+    struct paxos_message *message; /* a reference; nullptr for a message about stores */
     struct store_message stores;
     bool again;  /* a copy of it was delivered before */
     size_t sent; /* see recorder_now */
@@ -156,9 +156,9 @@ struct world_operation {
     unsigned client, resource;
     struct register_operation judged;
     uint32_t timestamp;           /* of a write: its value, or that of the write whose id it reuses */
-    struct world_operation *twin; /* the later write that reuses its id, or NULL */
+    struct world_operation *twin; /* the later write that reuses its id, or nullptr */
     bool has_clashed;             /* a leader has refused it because of its id */
-    struct paxos_member *learner; /* NULL unless a read waits until this learner has applied `instance` */
+    struct paxos_member *learner; /* nullptr unless a read waits until this learner has applied `instance` */
     uint64_t instance;
     unsigned asked, refused; /* how often it was sent to a proposer, and refused */
     uint32_t owing;          /* the set of proposers that owe an answer */
@@ -185,7 +185,7 @@ extern struct paxos_world {
     unsigned work; /* steps and packets so far */
     struct world_counts counts;
 
-    struct world_operation *current[WORLD_CLIENTS]; /* the operation that each client waits for, or NULL */
+    struct world_operation *current[WORLD_CLIENTS]; /* the operation that each client waits for, or nullptr */
     uint32_t moment;                                /* orders the starts and ends of operations */
     struct sent_proposal *sent;
     size_t sent_count, sent_capacity;

@@ -20,7 +20,7 @@ static uint64_t version_at(const struct paxos_member *member, unsigned resource)
 {
     const struct resource *found = resources_find(&member->store.resources, text_of(names[resource]));
 
-    return found != NULL ? found->version : 0;
+    return found != nullptr ? found->version : 0;
 }
 
 /* A batch contains only the last write of each resource. */
@@ -48,7 +48,7 @@ static void check_store(const struct paxos_member *member)
 
     for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
         const struct resource *shown = resources_find(&member->store.resources, text_of(names[i]));
-        if (shown != NULL && !was_written(shown, i)) {
+        if (shown != nullptr && !was_written(shown, i)) {
             recorder_violation(PAXOS_STORES, _("%s has wrong data for write %llu"), member->name,
                                (unsigned long long)shown->version);
         }
@@ -68,7 +68,7 @@ static void check_votes(const struct paxos_member *member)
     for (unsigned i = 0; i < WORLD_RESOURCES; i++) {
         uint64_t number = world_version(i, member->voted);
         bool is_committed = number <= member->store.complete || number <= version_at(member, i);
-        if (!is_committed && store_find_pending(&member->store, number) == NULL) {
+        if (!is_committed && store_find_pending(&member->store, number) == nullptr) {
             recorder_violation(PAXOS_STORES, _("%s voted for write %llu, but has forgotten it"), member->name,
                                (unsigned long long)number);
         }
@@ -151,7 +151,7 @@ void stores_tick(struct paxos_member *member)
     const struct store_pending *doubt =
         store_in_doubt(&member->store, from, world.clock_ms, WORLD_TIMEOUT / 4);
 
-    for (unsigned i = 0; i < WORLD_LEARNERS && doubt != NULL; i++) {
+    for (unsigned i = 0; i < WORLD_LEARNERS && doubt != nullptr; i++) {
         stores_post(member, &world.learners[i],
                     (struct store_message){STORES_DOUBT, .write = doubt->write.version});
     }
@@ -189,7 +189,7 @@ static enum store_answer run_phase(struct paxos_member *member, const struct sto
 /* Commits one write that was in doubt. That proves nothing about earlier writes. */
 static void commit_in_doubt(struct paxos_member *member, uint64_t number)
 {
-    if (store_find_pending(&member->store, number) != NULL) {
+    if (store_find_pending(&member->store, number) != nullptr) {
         run_and_record(member, (struct store_call){CALL_COMMIT, number});
         if (world.options.variant == STORE_COUNTS_GAPS) {
             run_and_record(member, (struct store_call){CALL_COMPLETED, .completed = {1, number}});

@@ -89,7 +89,7 @@ int paxos_world_run(const struct world_options *options)
     paxos_world_begin(options);
     for (; world.step < options->steps; world.step++) {
         world.work++;
-        bool is_skipped = options->skipped != NULL && options->skipped[world.step];
+        bool is_skipped = options->skipped != nullptr && options->skipped[world.step];
         world_step(random_mix(options->seed, world.step), is_skipped);
         stores_check_live();
         if (recorder.failed) {

@@ -40,7 +40,7 @@ struct world_options {
     unsigned acceptors, stores;
     unsigned window; /* of the proposers; 0 for the usual one */
     enum paxos_variant variant;
-    const bool *skipped; /* one flag for each of WORLD_STEPS, or NULL */
+    const bool *skipped; /* one flag for each of WORLD_STEPS, or nullptr */
     unsigned steps;
     bool reuses_ids; /* see paxos_outcomes.h */
     bool scripted;   /* the caller chooses the steps */

@@ -100,13 +100,13 @@ static bool take_next_event(uint64_t until_us)
     return true;
 }
 
-/* Lets time pass, until it is over or `is_done` is true. That may be NULL. */
+/* Lets time pass, until it is over or `is_done` is true. That may be nullptr. */
 static void pass_time(uint64_t us, bool (*is_done)(void))
 {
     uint64_t until_us = mailbox->now_us + us;
     unsigned in_a_row = 0;
 
-    while (!recorder.failed && (is_done == NULL || !is_done()) && take_next_event(until_us)) {
+    while (!recorder.failed && (is_done == nullptr || !is_done()) && take_next_event(until_us)) {
         in_a_row = world.packet_count > 0 ? in_a_row + 1 : 0;
         if (in_a_row == PACKETS_MAX) {
             world_fail_with_storm();
@@ -157,7 +157,7 @@ static void restart_all(unsigned last_server)
     kill_all();
     if (condition_holds(CONDITION_LATE_SERVER) && are_copies_equal) {
         start_dead_servers(last_server);
-        pass_time(LATE_START, NULL);
+        pass_time(LATE_START, nullptr);
     }
     start_dead_servers(NO_PROCESS);
 }
@@ -226,7 +226,7 @@ static bool try_step(struct cluster_step step)
     } else if (step.kind == DO_RECEIVE && oldest_for(server) < world.packet_count) {
         receive(oldest_for(server));
     } else if (step.kind == DO_WAIT) {
-        pass_time(MIN(step.message * MS, STALL_TIMEOUT), NULL);
+        pass_time(MIN(step.message * MS, STALL_TIMEOUT), nullptr);
     } else if (step.kind == DO_AWAIT && !is_all_answered()) {
         await_answers();
     } else if (step.kind == DO_KILL && chat_may_kill()) {
@@ -247,7 +247,7 @@ bool chat_take(struct cluster_step step)
     struct cluster_step scheduled_kill = chat.scheduled_kill;
     bool is_single = step.kind == DO_POST || step.kind == DO_RECEIVE;
 
-    chat.scheduled_kill = step.kind == DO_SCHEDULE_KILL ? step : (struct cluster_step){0};
+    chat.scheduled_kill = step.kind == DO_SCHEDULE_KILL ? step : (struct cluster_step){};
     chat.has_killed = false;
     world.dies_at = is_single && chat_may_kill() ? scheduled_kill.message : 0;
     if (!recorder.failed && try_step(step)) {
@@ -275,11 +275,11 @@ static void begin(void)
     trace_mute(true);
     start_dead_servers(NO_PROCESS);
     pass_time(STALL_TIMEOUT, has_primary);
-    pass_time(500 * MS, NULL);
+    pass_time(500 * MS, nullptr);
     trace_mute(false);
     chat.settled_at_us = 0;
     for (unsigned server = 0; server < world.count; server++) {
-        if (world_listener(server, ADDRESS_REQUESTS) != NULL) {
+        if (world_listener(server, ADDRESS_REQUESTS) != nullptr) {
             TELL(name_of(server), _("%s is connected to the broker and takes requests"), name_of(server));
         }
     }
@@ -302,7 +302,7 @@ static void post_same_text(void)
     const char *channel = clients_post_again(takes_first ? REPEAT_FIRST : REPEAT_LAST);
 
     await_answers();
-    pass_time(1000 * MS, NULL);
+    pass_time(1000 * MS, nullptr);
     read_history(channel);
 }
 
@@ -315,7 +315,7 @@ static void end_calmly(void)
     }
     heal();
     await_answers();
-    pass_time(1000 * MS, NULL);
+    pass_time(1000 * MS, nullptr);
     read_history(USUAL_CHANNEL);
     if (condition_holds(CONDITION_SEVERAL_NAMES)) {
         read_history(OTHER_CHANNEL);
@@ -335,7 +335,7 @@ void chat_run(const struct short_part *part, struct cluster_run *run)
 {
     const struct cluster_run script = *run;
 
-    chat = (struct chat){0};
+    chat = (struct chat){};
     clients_begin();
     world_begin(part, run, clients_on_act);
     if (random_mix(run->seed, 0) % FIRST_LEVEL_ONE_IN == 0) {

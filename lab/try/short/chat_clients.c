@@ -208,7 +208,7 @@ unsigned clients_next_server(void)
 {
     for (unsigned i = 1; i <= world.count; i++) {
         unsigned server = (chat.last_asked + i) % world.count;
-        if (world_listener(server, ADDRESS_REQUESTS) != NULL) {
+        if (world_listener(server, ADDRESS_REQUESTS) != nullptr) {
             return server;
         }
     }

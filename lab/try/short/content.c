@@ -24,8 +24,8 @@ static char *copy_of(msgpack_object_str text)
 
 static cJSON *convert(msgpack_object value)
 {
-    cJSON *item = NULL;
-    char *text = NULL;
+    cJSON *item = nullptr;
+    char *text = nullptr;
 
     if (value.type == MSGPACK_OBJECT_STR) {
         text = copy_of(value.via.str);
@@ -51,16 +51,16 @@ static cJSON *convert(msgpack_object value)
             }
         }
     }
-    return item != NULL ? item : cJSON_CreateNull();
+    return item != nullptr ? item : cJSON_CreateNull();
 }
 
 static cJSON *parse_msgpack(struct text bytes)
 {
     msgpack_unpacked unpacked;
-    cJSON *message = NULL;
+    cJSON *message = nullptr;
 
     msgpack_unpacked_init(&unpacked);
-    if (msgpack_unpack_next(&unpacked, bytes.bytes, bytes.length, NULL) == MSGPACK_UNPACK_SUCCESS) {
+    if (msgpack_unpack_next(&unpacked, bytes.bytes, bytes.length, nullptr) == MSGPACK_UNPACK_SUCCESS) {
         message = convert(unpacked.data);
     }
     msgpack_unpacked_destroy(&unpacked);
@@ -116,7 +116,7 @@ static void add_object(struct buffer *out, const cJSON *message);
 /* Appends a space, unless a bracket has just opened. */
 static void separate(struct buffer *out)
 {
-    if (out->length > 0 && strchr("([", out->bytes[out->length - 1]) == NULL) {
+    if (out->length > 0 && strchr("([", out->bytes[out->length - 1]) == nullptr) {
         buffer_add_char(out, ' ');
     }
 }
@@ -147,9 +147,9 @@ static void add_value(struct buffer *out, const cJSON *value)
         buffer_add_char(out, ')');
     } else if (cJSON_IsArray(value)) {
         buffer_add_char(out, '[');
-        for (const cJSON *item = value->child; item != NULL; item = item->next) {
+        for (const cJSON *item = value->child; item != nullptr; item = item->next) {
             add_value(out, item);
-            buffer_add_string(out, item->next != NULL ? ", " : "");
+            buffer_add_string(out, item->next != nullptr ? ", " : "");
         }
         buffer_add_char(out, ']');
     } else if (cJSON_IsString(value)) {
@@ -157,7 +157,7 @@ static void add_value(struct buffer *out, const cJSON *value)
         buffer_add_string(out, content_quote(value->valuestring, words));
     } else {
         char *json = cJSON_PrintUnformatted(value);
-        buffer_add_string(out, json != NULL ? json : "null");
+        buffer_add_string(out, json != nullptr ? json : "null");
         cJSON_free(json);
     }
 }
@@ -188,7 +188,7 @@ static void add_number(struct buffer *out, const cJSON *message)
 {
     const cJSON *seq = cJSON_GetObjectItemCaseSensitive(message, "seq");
 
-    if (seq != NULL) {
+    if (seq != nullptr) {
         separate(out);
         buffer_add_char(out, '#');
         add_value(out, seq);
@@ -224,7 +224,7 @@ static void add_object(struct buffer *out, const cJSON *message)
     if (!is_command) {
         add_number(out, message);
     }
-    for (const cJSON *field = message->child; field != NULL; field = field->next) {
+    for (const cJSON *field = message->child; field != nullptr; field = field->next) {
         if (is_hidden(message, field)) {
             continue;
         }
@@ -239,7 +239,7 @@ static void add_object(struct buffer *out, const cJSON *message)
 const char *content_words(struct text bytes, char words[CONTENT_WORDS_SIZE])
 {
     cJSON *message = content_parse(bytes);
-    struct buffer out = {0};
+    struct buffer out = {};
 
     if (cJSON_IsObject(message)) {
         add_object(&out, message);

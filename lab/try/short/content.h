@@ -9,7 +9,7 @@
 #define CONTENT_WORDS_SIZE 128
 
 /* Reads JSON or MessagePack. The fields of a chat message's "data" become fields of the message. The caller
- * frees the result, which is NULL for other bytes. */
+ * frees the result, which is nullptr for other bytes. */
 cJSON *content_parse(struct text bytes);
 
 /* Returns a field that is a string, or "". */

@@ -39,17 +39,17 @@ static void allow_reading_except(int rules, const char *hidden)
 {
     char path[PATH_MAX];
 
-    if (realpath(hidden, path) == NULL) {
+    if (realpath(hidden, path) == nullptr) {
         return;
     }
-    for (char *slash = strrchr(path, '/'); slash != NULL; slash = strrchr(path, '/')) {
+    for (char *slash = strrchr(path, '/'); slash != nullptr; slash = strrchr(path, '/')) {
         *slash = '\0';
         DIR *parent = opendir(PATH_OF("%s/", path));
 
-        if (parent == NULL) {
+        if (parent == nullptr) {
             continue;
         }
-        for (struct dirent *entry = readdir(parent); entry != NULL; entry = readdir(parent)) {
+        for (struct dirent *entry = readdir(parent); entry != nullptr; entry = readdir(parent)) {
             if (strcmp(entry->d_name, slash + 1) != 0 && !text_is_one_of(text_of(entry->d_name), ". ..")) {
                 allow(rules, PATH_OF("%s/%s", path, entry->d_name), READING);
             }
@@ -61,7 +61,7 @@ static void allow_reading_except(int rules, const char *hidden)
 static void restrict_files(const char *folders)
 {
     /* Without this right of the second version, a process cannot move a file between its own subfolders. */
-    bool can_refer = syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION) >= 2;
+    bool can_refer = syscall(SYS_landlock_create_ruleset, nullptr, 0, LANDLOCK_CREATE_RULESET_VERSION) >= 2;
     struct landlock_ruleset_attr handled = {FILE_ACCESS | (can_refer ? LANDLOCK_ACCESS_FS_REFER : 0)};
     int rules = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
 

@@ -38,7 +38,7 @@ static pid_t top_owner;
 static bool has_trace;
 static int output = -1, nothing = -1; /* a file in memory, and /dev/null */
 
-static _Noreturn void fail(const char *what)
+[[noreturn]] static void fail(const char *what)
 {
     cluster_give_up(STRING_OF("%s: %s", what, strerror(errno)));
 }
@@ -48,7 +48,7 @@ static _Noreturn void fail(const char *what)
 static void remove_top(void)
 {
     if (getpid() == top_owner) {
-        directory_remove(top, NULL);
+        directory_remove(top, nullptr);
     }
 }
 
@@ -57,7 +57,7 @@ static void on_interrupt(int number)
 {
     if (getpid() == top_owner) {
         rename(top, PATH_OF("%s.old", top)); /* so the search creates no further file in it */
-        directory_remove(PATH_OF("%s.old", top), NULL);
+        directory_remove(PATH_OF("%s.old", top), nullptr);
     }
     raise(number);
 }
@@ -66,11 +66,11 @@ static void on_interrupt(int number)
 static bool make_top(void)
 {
     path_format(top, "/dev/shm/ordem-try-XXXXXX");
-    if (mkdtemp(top) != NULL) {
+    if (mkdtemp(top) != nullptr) {
         return true;
     }
     path_format(top, "%s/ordem-try-XXXXXX", config_text("TMPDIR", "/tmp"));
-    return mkdtemp(top) != NULL;
+    return mkdtemp(top) != nullptr;
 }
 
 const char *process_program(void)
@@ -80,7 +80,7 @@ const char *process_program(void)
 
 static bool has_separate_program(void)
 {
-    return config_text(TRY_PROCESS_VARIABLE, NULL) != NULL;
+    return config_text(TRY_PROCESS_VARIABLE, nullptr) != nullptr;
 }
 
 bool processes_prepare(void)
@@ -95,7 +95,7 @@ bool processes_prepare(void)
     atexit(remove_top);
     for (size_t i = 0; i < COUNT_OF(interrupts); i++) {
         sigaction(interrupts[i], &(struct sigaction){.sa_handler = on_interrupt, .sa_flags = SA_RESETHAND},
-                  NULL);
+                  nullptr);
     }
     setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); /* a short program touches few bytes of its huge arrays */
@@ -122,7 +122,7 @@ static struct {
 
 static struct mailbox *map_mailbox(int file)
 {
-    return mmap(NULL, sizeof *mailbox, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    return mmap(nullptr, sizeof *mailbox, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
 }
 
 static void open_mailboxes(void)
@@ -148,10 +148,10 @@ static void open_mailboxes(void)
 
 void processes_begin(bool keeps_output)
 {
-    if (mailbox == NULL) {
+    if (mailbox == nullptr) {
         open_mailboxes();
     }
-    directory_remove(run_folder, NULL);
+    directory_remove(run_folder, nullptr);
     mkdir(run_folder, 0700);
     mailbox->now_us = 0;
     has_trace = keeps_output;
@@ -177,7 +177,7 @@ static void reap(struct short_process *process)
  * machine cannot cause this result. Without /proc, no process is known to sleep. */
 static bool is_asleep(const struct short_process *process)
 {
-    struct activity activity = {0};
+    struct activity activity = {};
     char byte;
 
     activity_add(&activity, process->pid);
@@ -248,7 +248,7 @@ static void replace_environment(const char *name, const char *nodes)
 /* The positions of the arguments with which the engine starts a separate program. */
 enum { WORD_MARK = 1, WORD_NAME, WORD_ROLE, WORD_NODES, WORD_SEED, WORD_MAILBOX, WORD_SOCKET, WORDS };
 
-static _Noreturn void execute(const struct short_process *process, int socket, uint64_t seed)
+[[noreturn]] static void execute(const struct short_process *process, int socket, uint64_t seed)
 {
     const int mailbox_file = mailboxes[process->number].file;
     const char *const words[WORDS + 1] = {process_program(),
@@ -272,16 +272,16 @@ void process_run_if_started(int argc, char **argv)
     if (argc != WORDS || strcmp(argv[WORD_MARK], PROCESS_MARK) != 0) {
         return;
     }
-    int socket = (int)strtol(argv[WORD_SOCKET], NULL, 10);
-    uint64_t seed = strtoull(argv[WORD_SEED], NULL, 10);
+    int socket = (int)strtol(argv[WORD_SOCKET], nullptr, 10);
+    uint64_t seed = strtoull(argv[WORD_SEED], nullptr, 10);
 
-    mailbox = map_mailbox((int)strtol(argv[WORD_MAILBOX], NULL, 10));
+    mailbox = map_mailbox((int)strtol(argv[WORD_MAILBOX], nullptr, 10));
     crash_report_frames = mailbox->has_trace ? CRASH_REPORT_FRAMES : 0;
     replace_environment(argv[WORD_NAME], argv[WORD_NODES]);
     inside_run((struct short_incarnation){mailbox, socket, argv[WORD_ROLE], seed});
 }
 
-static _Noreturn void become(const struct short_process *process, int socket, uint64_t seed)
+[[noreturn]] static void become(const struct short_process *process, int socket, uint64_t seed)
 {
     char folder[PATH_MAX];
     int screen = mailbox->has_trace ? output : nothing;

@@ -29,7 +29,7 @@ static struct symbol take_symbol(struct text *table)
     struct text name = text_take(&line, ' ');
 
     text_take(&line, ' ');
-    return (struct symbol){name, line.length > 0 ? strtoul(line.bytes, NULL, 16) : 0};
+    return (struct symbol){name, line.length > 0 ? strtoul(line.bytes, nullptr, 16) : 0};
 }
 
 static uintptr_t find_offset(const char *name)

@@ -31,7 +31,7 @@ static int is_visible(const struct dirent *entry)
 static void listing_read(struct listing *listing, unsigned process)
 {
     process_folder(&world.processes[process], listing->folder);
-    listing->entries = NULL;
+    listing->entries = nullptr;
     listing->count = scandir(listing->folder, &listing->entries, is_visible, alphasort);
 }
 
@@ -50,7 +50,7 @@ void trace_list_files(unsigned process, struct buffer *out)
     listing_read(&listing, process);
     for (int i = 0; i < listing.count; i++) {
         const char *name = listing.entries[i]->d_name;
-        struct stat status = {0};
+        struct stat status = {};
 
         lstat(PATH_OF("%s/%s", listing.folder, name), &status);
         buffer_add_format(out, "%s%s", i > 0 ? ", " : "", name);
@@ -66,7 +66,7 @@ void trace_list_files(unsigned process, struct buffer *out)
 
 static void show_row(char *row)
 {
-    for (char *tab = strchr(row, '\t'); tab != NULL; tab = strchr(tab, '\t')) {
+    for (char *tab = strchr(row, '\t'); tab != nullptr; tab = strchr(tab, '\t')) {
         *tab = ' ';
     }
     text_make_printable(row);
@@ -151,7 +151,7 @@ static bool has_pointer(struct text content)
 
 static void show_file(const char *name, struct text content, bool is_only)
 {
-    if (text_is_utf8(content) && memchr(content.bytes, '\0', content.length) == NULL) {
+    if (text_is_utf8(content) && memchr(content.bytes, '\0', content.length) == nullptr) {
         if (!is_only) {
             show_row(STRING_OF("==> %s <==", name));
         }
@@ -173,7 +173,7 @@ static bool has_changed(unsigned process, int file, struct text content)
 void trace_show_files(unsigned process)
 {
     struct listing listing;
-    struct buffer content = {0};
+    struct buffer content = {};
 
     if (world.processes[process].incarnations == 1) {
         memset(hashes[process], 0, sizeof hashes[process]);

@@ -72,7 +72,7 @@ static size_t count_printed_lines(struct text output)
 
 void trace_tell_output(unsigned process)
 {
-    struct buffer output = {0};
+    struct buffer output = {};
 
     if (!recorder.on) {
         return;
@@ -97,7 +97,7 @@ void trace_tell_output(unsigned process)
 /* Tells the calls that have led to the end, and writes the innermost one, as in " at short.c:57". */
 static void tell_frames(const char *name, char place[SHORT_STRING_MAX])
 {
-    struct buffer output = {0};
+    struct buffer output = {};
     struct text number;
     struct text function;
 

@@ -55,15 +55,16 @@ static bool is_control(const cJSON *message)
     return text_in(message, "control").length > 0 && text_in(message, "command_type").length == 0;
 }
 
-/* The route tells the copies of one message apart. `queue` is empty for a broadcast, and NULL for a datagram.
+/* The route tells the copies of one message apart. `queue` is empty for a broadcast, and nullptr for a
+ * datagram.
  */
 static struct message_route route_of(const cJSON *message, struct text sender, struct text queue)
 {
-    struct message_route route = {0};
+    struct message_route route = {};
 
     if (queue.length > 0) {
         route.receiver_id = queue;
-    } else if (queue.bytes == NULL && part_has_broker) {
+    } else if (queue.bytes == nullptr && part_has_broker) {
         route.receiver_id = text_of(SHORT_MULTICAST_RECEIVER);
     }
     /* As in the full program, a sequencer does not count as a forwarder. */
@@ -91,7 +92,7 @@ static struct parcel *parcel_copy(const char *json, const struct message *fields
     memcpy(parcel->json, json, size);
     texts_copy(copies, parcel->json + size, texts, COUNT_OF(texts));
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        if (texts[i].bytes == NULL) { /* the log omits such a field, but not an empty one */
+        if (texts[i].bytes == nullptr) { /* the log omits such a field, but not an empty one */
             copies[i] = texts[i];
         }
     }
@@ -159,24 +160,24 @@ static struct parcel *typed;
 
 static void end_trigger(bool needs_line)
 {
-    if (needs_line && trigger_reason != NULL && log_begin(&own_log, LOG_DEBUG, "trigger")) {
+    if (needs_line && trigger_reason != nullptr && log_begin(&own_log, LOG_DEBUG, "trigger")) {
         log_string(&own_log, "reason", trigger_reason);
-        if (typed != NULL) {
+        if (typed != nullptr) {
             event_add_command(&own_log, &typed->message);
         }
         log_end(&own_log);
         log_flush(&own_log);
     }
     free(typed);
-    typed = NULL;
-    trigger_reason = NULL;
+    typed = nullptr;
+    trigger_reason = nullptr;
 }
 
 static void trigger(const char *reason, const cJSON *command)
 {
-    end_trigger(typed != NULL); /* an idle timer needs no line, but a write that was not sent does */
+    end_trigger(typed != nullptr); /* an idle timer needs no line, but a write that was not sent does */
     trigger_reason = reason;
-    if (command != NULL) {
+    if (command != nullptr) {
         typed = parcel_new(command, text_of(own_log.options.node), text_of(""));
     }
 }
@@ -194,16 +195,17 @@ static void annotate(cJSON *event)
 {
     bool is_send = text_is(text_in(event, "event"), "send");
     bool is_delivery = text_is(text_in(event, "event"), "deliver");
-    bool is_typed = typed != NULL && text_equal(text_in(event, "message_uuid"), typed->message.message_uuid);
+    bool is_typed =
+        typed != nullptr && text_equal(text_in(event, "message_uuid"), typed->message.message_uuid);
     struct message_route route = route_of(event, text_of(own_log.options.node), text_of(next_queue));
 
     if (is_send || is_delivery) {
         end_trigger(!is_typed);
     }
-    if (is_send && route.receiver_id.bytes != NULL) {
+    if (is_send && route.receiver_id.bytes != nullptr) {
         cJSON_AddStringToObject(event, "receiver_id", route.receiver_id.bytes);
     }
-    if (is_send && route.forwarder_id.bytes != NULL) {
+    if (is_send && route.forwarder_id.bytes != nullptr) {
         cJSON_AddStringToObject(event, "forwarder_id", route.forwarder_id.bytes);
     }
 }
@@ -226,9 +228,9 @@ static char *encode(const cJSON *message)
         log_control(message);
     }
     cJSON_AddStringToObject(copy, SENDER_FIELD, own_log.options.node);
-    if (next_queue != NULL) {
+    if (next_queue != nullptr) {
         cJSON_AddStringToObject(copy, QUEUE_FIELD, next_queue);
-        next_queue = NULL;
+        next_queue = nullptr;
     }
     char *json = cJSON_PrintUnformatted(copy);
     cJSON_Delete(copy);
@@ -245,8 +247,8 @@ static void carry(cJSON *message, void (*handler)(cJSON *))
     struct parcel *parcel = parcel_new(message, sender, text_of(cJSON_GetStringValue(queue)));
 
     parcel->handler = handler;
-    network.transport = queue != NULL ? FAULT_STREAMS : FAULT_DATAGRAMS;
-    fault_link_receive(&network, sender, &parcel->message, (struct receipt){0});
+    network.transport = queue != nullptr ? FAULT_STREAMS : FAULT_DATAGRAMS;
+    fault_link_receive(&network, sender, &parcel->message, (struct receipt){});
     message_unref(&parcel->message);
     cJSON_Delete(name);
     cJSON_Delete(queue);
@@ -262,10 +264,10 @@ static void dispatch(uv_idle_t *idle)
     cJSON *message = cJSON_Parse(parcel->json);
 
     DL_DELETE(arrivals, arrival);
-    if (arrivals == NULL) {
+    if (arrivals == nullptr) {
         uv_idle_stop(idle);
     }
-    trigger(NULL, NULL);
+    trigger(nullptr, nullptr);
     if (parcel->is_logged) {
         event_receive(&own_log, &parcel->message);
     }
@@ -278,12 +280,10 @@ static void dispatch(uv_idle_t *idle)
 
 /* A message can arrive while the program is sending, or while main still runs. So the event loop calls its
  * handler, as it does without the lab. */
-static void on_message(struct fault_link *link, struct message *message, struct receipt receipt)
+static void on_message(struct fault_link *, struct message *message, struct receipt)
 {
     struct arrival *arrival = memory_new(sizeof *arrival);
 
-    (void)link;
-    (void)receipt;
     arrival->parcel = container_of(message_ref(message), struct parcel, message);
     DL_APPEND(arrivals, arrival);
     uv_idle_start(&dispatcher, dispatch);
@@ -300,26 +300,24 @@ static void end_blocked(void)
 /* Called before the event loop waits. The watchdog counts CPU time, so a slow machine does not trigger it. */
 static void restart_watchdog(void)
 {
-    _Static_assert(SHORT_STUCK_SIGNAL == SIGPROF, "that is the signal of this timer");
-    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = BUSY_SECONDS}, NULL);
+    static_assert(SHORT_STUCK_SIGNAL == SIGPROF, "that is the signal of this timer");
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = BUSY_SECONDS}, nullptr);
 }
 
 /* ---- a turn of the event loop: timers, dispatch, and the wait for input ---- */
 
-static void before_waiting(uv_prepare_t *handle)
+static void before_waiting(uv_prepare_t *)
 {
-    (void)handle;
-    trigger(NULL, NULL);
+    trigger(nullptr, nullptr);
     crash_report_omits_main = true;
     log_flush(&own_log);
     restart_watchdog();
 }
 
 /* The loop runs its timers next, so a timer is the cause of whatever the program does now. */
-static void after_waiting(uv_check_t *handle)
+static void after_waiting(uv_check_t *)
 {
-    (void)handle;
-    trigger("timer", NULL);
+    trigger("timer", nullptr);
 }
 
 /* ---- starting ---- */
@@ -328,7 +326,7 @@ static void start(const char *name, const char *role)
 {
     static uv_prepare_t preparer;
     static uv_check_t checker;
-    const struct log_options options = {.node = name, .screen = -1, .file = config_text("LOG_FILE", NULL)};
+    const struct log_options options = {.node = name, .screen = -1, .file = config_text("LOG_FILE", nullptr)};
     const char *part = config_text(SHORT_PART_VARIABLE, "");
     struct error error;
 

@@ -29,16 +29,16 @@ int short_build(struct run_options *run, const char *folder, char program[PATH_M
     if (task_find(&task, run->part, error) != 0 || task_choose_short(&task, error) != 0) {
         return error->code;
     }
-    const char *file = run->rule != NULL ? run->rule : find_source(&task, source);
+    const char *file = run->rule != nullptr ? run->rule : find_source(&task, source);
     run->showed_own_rule = short_source_is_edited(file, task.name);
-    run->short_program = config_text(SHORT_BUILT_VARIABLE, NULL);
-    if (run->short_program != NULL) {
+    run->short_program = config_text(SHORT_BUILT_VARIABLE, nullptr);
+    if (run->short_program != nullptr) {
         return 0;
     }
     if (access(file, R_OK) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", file);
     }
-    if (realpath(folder, absolute) == NULL) {
+    if (realpath(folder, absolute) == nullptr) {
         return error_set_errno(error, ERROR_FILE, errno, "%s", folder);
     }
     if (short_source_check(file, task.name, error) != 0) {

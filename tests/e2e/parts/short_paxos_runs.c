@@ -55,10 +55,8 @@ static int draw(int limit)
 
 /* ---- what paxos/short/short.c calls ---- */
 
-void node_start(int argc, char **argv, const char *const roles[])
+void node_start(int, char **, const char *const roles[])
 {
-    (void)argc;
-    (void)argv;
     (void)roles;
 }
 
@@ -87,9 +85,8 @@ void paxos_join(message_handler *handler)
     nodes[current].receive = handler;
 }
 
-void timer_set(int ms, void (*function)(void))
+void timer_set(int, void (*function)(void))
 {
-    (void)ms;
     nodes[current].on_timer = function;
 }
 
@@ -103,9 +100,8 @@ void paxos_send(struct message message)
     }
 }
 
-bool node_report_send(const cJSON *command)
+bool node_report_send(const cJSON *)
 {
-    (void)command;
     nodes[current].own_undelivered++;
     return false;
 }
@@ -149,8 +145,8 @@ static void fire_timer(int node)
 {
     void (*function)(void) = nodes[node].on_timer;
 
-    if (switch_to(node) && function != NULL) {
-        nodes[node].on_timer = NULL;
+    if (switch_to(node) && function != nullptr) {
+        nodes[node].on_timer = nullptr;
         function();
     }
 }
@@ -203,11 +199,11 @@ static void run_calm(void)
 
 static void run(void)
 {
-    int (*const mains[])(int, char **) = {NULL, main1, main2, main3};
+    int (*const mains[])(int, char **) = {nullptr, main1, main2, main3};
 
     random_state = seed;
     for (current = 1; current <= NODES; current++) {
-        mains[current](0, NULL);
+        mains[current](0, nullptr);
     }
     run_rough();
     run_calm();
@@ -225,7 +221,7 @@ int main(int argc, char **argv)
     if (argc != 3) {
         return 2;
     }
-    for (seed = strtoul(argv[1], NULL, 10); seed <= strtoul(argv[2], NULL, 10); seed++) {
+    for (seed = strtoul(argv[1], nullptr, 10); seed <= strtoul(argv[2], nullptr, 10); seed++) {
         int status;
 
         if (fork() == 0) { /* so each run begins with the nodes' variables at zero */

@@ -113,8 +113,8 @@ static bool members_agree(const struct run *run, int key)
            strcmp(run->replicas[0].store[key], run->replicas[2].store[key]) == 0;
 }
 
-/* Returns the sign of the line that names the key, or NULL. "for now" stands for the sign of the lines with
- * these words. The keys are k0 to k5. */
+/* Returns the sign of the line that names the key, or nullptr. "for now" stands for the sign of the lines
+ * with these words. The keys are k0 to k5. */
 static const char *read_verdict(const char *screen, int key)
 {
     static const char *const signs[] = {"✓", "✗", "…", "?"};
@@ -127,7 +127,7 @@ static const char *read_verdict(const char *screen, int key)
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void check_table(struct run *run)
@@ -142,13 +142,13 @@ static void check_table(struct run *run)
 
         for (int key = 0; key < KEYS; key++) {
             const char *sign = read_verdict(run->screen, key);
-            if (sign != NULL || strstr(run->screen, "(more keys are not shown") != NULL) {
-                run->verdicts[key] = sign != NULL ? sign : "";
+            if (sign != nullptr || strstr(run->screen, "(more keys are not shown") != nullptr) {
+                run->verdicts[key] = sign != nullptr ? sign : "";
             }
         }
-        seen.crosses_without_rows += strstr(run->screen, "✗ the replicas also differ") != NULL;
-        seen.discards_without_rows += strstr(run->screen, "for now, the replicas also differ") != NULL;
-        seen.guests += strstr(run->screen, "guest also delivered") != NULL;
+        seen.crosses_without_rows += strstr(run->screen, "✗ the replicas also differ") != nullptr;
+        seen.discards_without_rows += strstr(run->screen, "for now, the replicas also differ") != nullptr;
+        seen.guests += strstr(run->screen, "guest also delivered") != nullptr;
     }
     for (int key = 0; key < KEYS; key++) {
         bool is_tick = strcmp(run->verdicts[key], "✓") == 0;
@@ -198,7 +198,7 @@ static void add_line(struct run *run, int r, const char *event, const char *fiel
 static void log_step(struct run *run, int r, const char *event, int write)
 {
     const struct sent *sent = &run->writes[write];
-    struct buffer fields = {0};
+    struct buffer fields = {};
 
     buffer_add_format(&fields, ",\"message_uuid\":\"write-%d\",\"command_type\":\"%s\"", write, sent->type);
     if (strcmp(sent->type, "CLEAR") != 0) {
@@ -243,7 +243,7 @@ static bool is_stale(const struct run *run, const struct replica *replica, const
 {
     const struct sent *known = replica->writers[sent->key];
 
-    if (known == NULL || !lets_last_writer_win(run->rule)) {
+    if (known == nullptr || !lets_last_writer_win(run->rule)) {
         return false;
     }
     bool wins_tie = run->rule != NO_TIE_BREAK && sent->sender > known->sender;
@@ -405,9 +405,8 @@ static void play(enum rule rule, uint64_t seed)
     log_line_reader_free(&run.reader);
 }
 
-static void no_verdict_on_a_key_is_false_under_any_rule(void **state)
+static void no_verdict_on_a_key_is_false_under_any_rule(void **)
 {
-    (void)state;
     for (enum rule rule = 0; rule < RULES; rule++) {
         seen.ticks = seen.crosses = seen.guests = seen.discards = 0;
         for (uint64_t seed = 1; seed <= SEEDS; seed++) {

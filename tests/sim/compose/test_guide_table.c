@@ -27,7 +27,7 @@ struct replica {
     int deliveries;
     struct {
         int seq, epoch;
-        const char *from; /* NULL if no snapshot is on its way */
+        const char *from; /* nullptr if no snapshot is on its way */
     } snapshot;
 };
 
@@ -97,19 +97,19 @@ static void check_table(struct run *run)
     int most = 0;
 
     print_table(run);
-    require(run, strstr(run->screen, "✗") == NULL, "a correct run gets a cross");
+    require(run, strstr(run->screen, "✗") == nullptr, "a correct run gets a cross");
     for (size_t r = 0; r < REPLICAS; r++) {
         most = run->is_running[r] && run->replicas[r].seq > most ? run->replicas[r].seq : most;
     }
     for (size_t r = 0; r < REPLICAS; r++) {
         const char *late = strstr(run->screen, "… node"); /* after it, only such lines name replicas */
-        bool is_named = late != NULL && strstr(late, names[r]) != NULL;
+        bool is_named = late != nullptr && strstr(late, names[r]) != nullptr;
         require(run, !is_named || run->replicas[r].seq < most, "a replica that has all writes is named");
         seen.behind += is_named;
         check_values(run, r);
     }
     for (int key = 0; key < KEYS; key++) {
-        bool has_tick = strstr(run->screen, STRING_OF("✓ the replicas agree on %c", 'a' + key)) != NULL;
+        bool has_tick = strstr(run->screen, STRING_OF("✓ the replicas agree on %c", 'a' + key)) != nullptr;
         for (size_t r = 0; r < REPLICAS && has_tick; r++) {
             bool agrees = value_at(run, run->replicas[r].seq, key) == value_at(run, most, key);
             require(run, agrees || !run->is_running[r], "replicas with different values get a tick");
@@ -211,16 +211,16 @@ static void copy(struct run *run, size_t r)
     struct replica *replica = &run->replicas[r];
     size_t peer = (r + 1 + random_below(&run->random, REPLICAS - 1)) % REPLICAS;
 
-    if (replica->snapshot.from == NULL && run->is_running[peer]) {
+    if (replica->snapshot.from == nullptr && run->is_running[peer]) {
         replica->snapshot.from = names[peer];
         replica->snapshot.seq = run->replicas[peer].seq;
         replica->snapshot.epoch = run->replicas[peer].epoch;
-    } else if (replica->snapshot.from != NULL) {
+    } else if (replica->snapshot.from != nullptr) {
         if (replica->snapshot.seq >= replica->seq && replica->snapshot.epoch >= replica->epoch) {
             replica->epoch = replica->snapshot.epoch;
             install(run, r, replica->snapshot.seq, replica->snapshot.from);
         }
-        replica->snapshot.from = NULL;
+        replica->snapshot.from = nullptr;
     }
 }
 
@@ -264,11 +264,10 @@ static void close_run(struct run *run)
 
 /* ---- the tests ---- */
 
-static void a_correct_run_gets_no_cross_at_any_line(void **state)
+static void a_correct_run_gets_no_cross_at_any_line(void **)
 {
     struct run run;
 
-    (void)state;
     for (enum part part = PARTE3; part <= PAXOS; part++) {
         seen.behind = seen.agreed = seen.copied_values = 0;
         for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -283,12 +282,11 @@ static void a_correct_run_gets_no_cross_at_any_line(void **state)
 }
 
 /* Two writes of one key follow a run. The last replica delivers them in the opposite order. */
-static void one_swap_after_such_a_run_gets_a_cross(void **state)
+static void one_swap_after_such_a_run_gets_a_cross(void **)
 {
     char fields[SHORT_STRING_MAX];
     struct run run;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS / 4; seed++) {
         open_run(&run, PARTE3, seed);
         for (int step = 0; step < STEPS - 2; step++) {
@@ -304,7 +302,7 @@ static void one_swap_after_such_a_run_gets_a_cross(void **state)
             add_line(&run, r, "deliver", fields);
         }
         print_table(&run);
-        require(&run, strstr(run.screen, "✗ the replicas differ on a: same writes") != NULL,
+        require(&run, strstr(run.screen, "✗ the replicas differ on a: same writes") != nullptr,
                 "a swap gets no cross");
         close_run(&run);
     }

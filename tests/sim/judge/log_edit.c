@@ -16,7 +16,7 @@ size_t log_find_line(const struct sim_log *log, const char *event, size_t skip)
 
     snprintf(needle, sizeof needle, "\"event\":\"%s\"", event);
     for (size_t i = 0; i < log->count; i++) {
-        found += strstr(log->lines[i], needle) != NULL;
+        found += strstr(log->lines[i], needle) != nullptr;
         if (found > skip) {
             return i;
         }
@@ -44,7 +44,7 @@ void log_insert_copy(struct sim_log *log, size_t from, size_t to)
 void log_replace_in_line(char **line, const char *old, const char *new)
 {
     char *at = strstr(*line, old);
-    struct buffer changed = {0};
+    struct buffer changed = {};
 
     assert_non_null(at);
     buffer_add(&changed, *line, (size_t)(at - *line));
@@ -84,11 +84,11 @@ void log_renumber(struct sim_log *log)
 
     for (size_t i = 0; i < log->count; i++) {
         char *at = strstr(log->lines[i], "\"ordem_local\":");
-        if (at != NULL) {
+        if (at != nullptr) {
             char old[64];
             char new[64];
             snprintf(old, sizeof old, "%s", at);
-            bool is_stop = strstr(log->lines[i], "\"event\":\"stop\"") != NULL;
+            bool is_stop = strstr(log->lines[i], "\"event\":\"stop\"") != nullptr;
             if (!is_stop) { /* a stop repeats the last number */
                 number++;
             }

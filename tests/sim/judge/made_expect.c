@@ -33,7 +33,7 @@ void made_expect_violated(struct made_logs *made, enum guarantee guarantee, cons
 {
     made_expect(made, guarantee, OUTCOME_VIOLATED);
     const struct buffer *explanation = &made->judgement.verdicts[guarantee].explanation;
-    if (memmem(explanation->bytes, explanation->length, words, strlen(words)) == NULL) {
+    if (memmem(explanation->bytes, explanation->length, words, strlen(words)) == nullptr) {
         print_verdicts(made);
         fail_msg("the story lacks: %s", words);
     }

@@ -48,7 +48,7 @@ static void add_line(struct made_logs *made, const char *log_name, const char *n
                      const char *rest)
 {
     struct sim_log *log = made_log(made, log_name);
-    struct buffer line = {0};
+    struct buffer line = {};
     char time[CLOCK_TEXT_LENGTH + 1];
 
     clock_format(made->now_us, time);
@@ -79,8 +79,8 @@ static void write_command(const struct made_logs *made, const struct made_comman
         snprintf(out, size,
                  ",\"message_uuid\":\"00000000-0000-4000-8000-%012u\",\"sender_id\":\"%s\","
                  "\"command_type\":\"%s\",\"key\":\"%s\"",
-                 command->number, command->sender, command->value != NULL ? "SET" : "GET", command->key);
-    if (command->value != NULL) {
+                 command->number, command->sender, command->value != nullptr ? "SET" : "GET", command->key);
+    if (command->value != nullptr) {
         length += snprintf(out + length, size - (size_t)length, ",\"value\":\"%s\"", command->value);
     }
     if (numbered && command->seq > 0) {
@@ -177,13 +177,13 @@ void made_complete(struct made_logs *made, const char *client, const struct made
     int length = snprintf(fields, sizeof fields,
                           ",\"message_uuid\":\"00000000-0000-4000-8000-%012u\",\"status\":\"%s\","
                           "\"command_type\":\"%s\",\"key\":\"%s\",\"latency_us\":%u",
-                          command->number, status, command->value != NULL ? "SET" : "GET", command->key,
+                          command->number, status, command->value != nullptr ? "SET" : "GET", command->key,
                           made->latency_us);
     if (command->seq > 0 && strcmp(status, "ok") == 0) {
         length += snprintf(fields + length, sizeof fields - (size_t)length, ",\"seq\":%lld",
                            (long long)command->seq);
     }
-    if (read != NULL) {
+    if (read != nullptr) {
         snprintf(fields + length, sizeof fields - (size_t)length, ",\"value\":%s", read);
     }
     add_line(made, "clients", client, "complete", fields);
@@ -200,7 +200,7 @@ void made_set_safely(struct made_logs *made, const struct made_command *command)
 {
     made_invoke(made, "client1", command);
     made_send(made, command->sender, command);
-    made_complete(made, "client1", command, "ok", NULL);
+    made_complete(made, "client1", command, "ok", nullptr);
 }
 
 void made_lab(struct made_logs *made, const char *action, const char *target)
@@ -212,7 +212,7 @@ void made_lab(struct made_logs *made, const char *action, const char *target)
 
 static void read_logs(struct made_logs *made)
 {
-    struct log_line_reader reader = {0};
+    struct log_line_reader reader = {};
     struct log_record record;
 
     made->history = (struct history){.trusted = true};

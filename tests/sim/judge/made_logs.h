@@ -20,7 +20,7 @@ struct made_command {
     unsigned number;    /* determines the UUID */
     const char *sender; /* the node that the client calls */
     const char *key;
-    const char *value; /* NULL for a GET */
+    const char *value; /* nullptr for a GET */
     int64_t seq;       /* 0 for none */
 };
 
@@ -65,8 +65,8 @@ void made_start_all(struct made_logs *made, const char *part);
 void made_stop_all(struct made_logs *made);
 void made_deliver_at_all(struct made_logs *made, const struct made_command *command);
 
-/* Clients are called client1 and so on. The `status` "ok" also logs the seq. `read` is JSON, or NULL if the
- * command is no GET. */
+/* Clients are called client1 and so on. The `status` "ok" also logs the seq. `read` is JSON, or nullptr if
+ * the command is no GET. */
 void made_invoke(struct made_logs *made, const char *client, const struct made_command *command);
 void made_complete(struct made_logs *made, const char *client, const struct made_command *command,
                    const char *status, const char *read);

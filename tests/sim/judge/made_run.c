@@ -16,7 +16,7 @@ static void draw_command(struct made_run *run, struct random *random, unsigned i
     run->commands[i] = (struct made_command){.number = i + 1,
                                              .sender = random_below(random, 2) == 0 ? "node1" : "node2",
                                              .key = run->keys[i],
-                                             .value = is_set ? run->values[i] : NULL,
+                                             .value = is_set ? run->values[i] : nullptr,
                                              .seq = (int64_t)i + 1};
     if (is_set) {
         run->last[key] = run->values[i];
@@ -31,7 +31,7 @@ static void log_request(struct made_run *run, unsigned i)
     const char *value = run->last[command->key[1] - '0'];
     char read[16] = "null";
 
-    if (value != NULL) {
+    if (value != nullptr) {
         snprintf(read, sizeof read, "\"%s\"", value);
     }
     made_invoke(made, "client1", command);
@@ -41,7 +41,7 @@ static void log_request(struct made_run *run, unsigned i)
     if (i < RUN_CRASH || i >= RUN_RETURN) {
         made_deliver(made, "node3", command);
     }
-    made_complete(made, "client1", command, "ok", command->value == NULL ? read : NULL);
+    made_complete(made, "client1", command, "ok", command->value == nullptr ? read : nullptr);
 }
 
 void made_run_begin(struct made_run *run, uint64_t seed)
@@ -49,7 +49,7 @@ void made_run_begin(struct made_run *run, uint64_t seed)
     struct random random = {seed};
     struct made_logs *made = &run->made;
 
-    *run = (struct made_run){0};
+    *run = (struct made_run){};
     made_begin(made);
     made->epoch = 1;
     made_start(made, "node1", "parte4", "leader");

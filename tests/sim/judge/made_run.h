@@ -16,7 +16,7 @@ struct made_run {
     struct made_logs made;
     struct made_command commands[RUN_COMMANDS]; /* number 1 first */
     char keys[RUN_COMMANDS][8], values[RUN_COMMANDS][8];
-    const char *last[RUN_KEYS]; /* the last value of each key, or NULL */
+    const char *last[RUN_KEYS]; /* the last value of each key, or nullptr */
 };
 
 void made_run_begin(struct made_run *run, uint64_t seed);

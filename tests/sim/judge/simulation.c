@@ -21,7 +21,7 @@ struct sim_event {
     uint64_t at_us;
     uint64_t number; /* orders events with the same time: the earlier planned comes first */
     unsigned node;
-    struct message *message; /* NULL for a writer's turn */
+    struct message *message; /* nullptr for a writer's turn */
 };
 
 struct world {
@@ -95,7 +95,7 @@ static void add_line(struct world *world, unsigned node, const char *event, cons
                      const char *format, ...)
 {
     struct sim_log *log = &world->sim->logs[node];
-    struct buffer line = {0};
+    struct buffer line = {};
     char time[CLOCK_TEXT_LENGTH + 1];
     char rest[128];
     va_list arguments;
@@ -103,11 +103,11 @@ static void add_line(struct world *world, unsigned node, const char *event, cons
     clock_format(START_US + (int64_t)world->now_us, time);
     buffer_add_format(&line, "{\"ts\":\"%s\",\"level\":\"info\",\"node\":\"%s\",\"event\":\"%s\"", time,
                       world->names[node], event);
-    if (message != NULL) {
+    if (message != nullptr) {
         buffer_add_format(&line, ",\"message_uuid\":\"%.36s\",\"sender_id\":\"%.*s\",\"command_type\":\"%s\"",
                           message->message_uuid.bytes, (int)message->sender_id.length,
                           message->sender_id.bytes, command_type_name(message->command_type));
-        if (message->key.bytes != NULL) {
+        if (message->key.bytes != nullptr) {
             buffer_add_format(&line, ",\"key\":\"%.*s\"", (int)message->key.length, message->key.bytes);
         }
         if (message->command_type == COMMAND_SET) {
@@ -164,7 +164,7 @@ static void perform(struct world *world, unsigned node, struct actions *actions)
 
 static struct message *make_command(struct world *world, unsigned node)
 {
-    struct buffer line = {0};
+    struct buffer line = {};
     uint64_t first_half = random_next(&world->random);
     uint64_t random[2] = {first_half, random_next(&world->random)};
     struct uuid uuid = uuid_from_bytes((const uint8_t *)random);
@@ -191,20 +191,20 @@ static struct message *make_command(struct world *world, unsigned node)
 
 static void take_turn(struct world *world, unsigned node)
 {
-    struct actions actions = {0};
+    struct actions actions = {};
     struct message *command = make_command(world, node);
 
     order_submit(&world->rules[node], command, &actions);
     perform(world, node, &actions);
     message_unref(command);
     if (world->typed[node] < workload_share(&world->workload, node)) {
-        plan(world, world->now_us + (uint64_t)world->sim->options.pace_ms * 1000, node, NULL);
+        plan(world, world->now_us + (uint64_t)world->sim->options.pace_ms * 1000, node, nullptr);
     }
 }
 
 static void arrive(struct world *world, unsigned node, struct message *message)
 {
-    struct actions actions = {0};
+    struct actions actions = {};
 
     order_receive(&world->rules[node], message, &actions);
     perform(world, node, &actions);
@@ -225,18 +225,18 @@ void sim_run(struct sim *sim, const struct sim_options *options)
                                                                .members = made_members,
                                                                .member_count = options->nodes});
         faults_init(&world.faults[node], &options->network, text_of(world.names[node]));
-        sim->stores[node] = (struct kv_store){0};
-        add_line(&world, node, "start", NULL, ",\"part\":\"parte1\"");
-        add_line(&world, node, "ready", NULL, "%s", "");
+        sim->stores[node] = (struct kv_store){};
+        add_line(&world, node, "start", nullptr, ",\"part\":\"parte1\"");
+        add_line(&world, node, "ready", nullptr, "%s", "");
         if (node < options->writers && workload_share(&world.workload, node) > 0) {
-            plan(&world, 1000 + 100 * node, node, NULL);
+            plan(&world, 1000 + 100 * node, node, nullptr);
         }
     }
 
     while (world.count > 0) {
         struct sim_event next = take_soonest(&world);
         world.now_us = next.at_us;
-        if (next.message == NULL) {
+        if (next.message == nullptr) {
             take_turn(&world, next.node);
         } else {
             arrive(&world, next.node, next.message);
@@ -245,7 +245,7 @@ void sim_run(struct sim *sim, const struct sim_options *options)
 
     world.now_us += 1000000;
     for (unsigned node = 0; node < options->nodes; node++) {
-        add_line(&world, node, "stop", NULL, ",\"ordem_local\":%llu",
+        add_line(&world, node, "stop", nullptr, ",\"ordem_local\":%llu",
                  (unsigned long long)sim->stores[node].ordem_local);
         order_free(&world.rules[node]);
     }
@@ -254,10 +254,10 @@ void sim_run(struct sim *sim, const struct sim_options *options)
 
 void sim_read_logs(const struct sim *sim, struct history *history)
 {
-    struct log_line_reader reader = {0};
+    struct log_line_reader reader = {};
     struct log_record record;
 
-    *history = (struct history){0};
+    *history = (struct history){};
     for (uint32_t node = 0; node < sim->options.nodes; node++) {
         for (size_t i = 0; i < sim->logs[node].count; i++) {
             struct line_place place = {.source = node, .number = (uint32_t)i + 1};
@@ -274,8 +274,8 @@ void sim_read_logs(const struct sim *sim, struct history *history)
 
 bool sim_stores_equal(struct sim *sim)
 {
-    struct buffer first = {0};
-    struct buffer other = {0};
+    struct buffer first = {};
+    struct buffer other = {};
     bool equal = true;
 
     kv_store_snapshot(&sim->stores[0], &first);

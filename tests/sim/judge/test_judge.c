@@ -176,7 +176,7 @@ static uint64_t naive_causal(const struct history *history, const struct orders 
 
 static struct sim_options draw_options(struct random *random)
 {
-    struct sim_options options = {0};
+    struct sim_options options = {};
 
     options.nodes = 2 + (unsigned)random_below(random, 3);
     options.operations = 1 + (unsigned)random_below(random, 24);
@@ -218,7 +218,7 @@ struct trial {
 static void trial_begin(struct trial *trial, const struct sim_options *options, struct random *random)
 {
     sim_run(&trial->sim, options);
-    if (random != NULL) {
+    if (random != nullptr) {
         swap_lines(&trial->sim, random);
     }
     sim_read_logs(&trial->sim, &trial->history);
@@ -234,16 +234,15 @@ static void trial_end(struct trial *trial)
     sim_free(&trial->sim);
 }
 
-static void every_count_matches_a_comparison_of_all_pairs(void **state)
+static void every_count_matches_a_comparison_of_all_pairs(void **)
 {
-    (void)state;
     struct random random = {2026};
     unsigned compared = 0;
 
     for (unsigned run = 0; run < RUNS; run++) {
         struct sim_options options = draw_options(&random);
         struct trial trial;
-        trial_begin(&trial, &options, NULL);
+        trial_begin(&trial, &options, nullptr);
         const struct verdict *verdicts = trial.judgement.verdicts;
         assert_int_equal(verdicts[GUARANTEE_TOTAL].count, naive_total(&trial.history, &trial.orders));
         assert_int_equal(verdicts[GUARANTEE_FIFO].count, naive_fifo(&trial.history, &trial.orders));
@@ -257,9 +256,8 @@ static void every_count_matches_a_comparison_of_all_pairs(void **state)
     assert_in_range(compared, RUNS * 3 / 4, RUNS);
 }
 
-static void causal_cycles_are_not_counted_as_violations(void **state)
+static void causal_cycles_are_not_counted_as_violations(void **)
 {
-    (void)state;
     struct random random = {2027};
     unsigned cycles = 0;
 

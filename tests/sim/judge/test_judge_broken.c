@@ -26,9 +26,8 @@ static void begin_with_a_cycle(struct made_logs *made)
     made_deliver(made, "node2", &c);
 }
 
-static void commands_that_depend_on_each_other_prove_nothing(void **state)
+static void commands_that_depend_on_each_other_prove_nothing(void **)
 {
-    (void)state;
     static const struct {
         const struct made_command *at_node3[3];
         enum outcome outcome;
@@ -58,9 +57,8 @@ static const struct made_command first = {1, "node1", "x", "1", 1};
 static const struct made_command second = {2, "node1", "x", "2", 2};
 
 /* A log that was joined from pieces has some lines twice. Both copies have the same ordem_local. */
-static void a_repeated_line_is_no_second_delivery(void **state)
+static void a_repeated_line_is_no_second_delivery(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte3");
@@ -80,9 +78,8 @@ static void a_repeated_line_is_no_second_delivery(void **state)
 /* ---- missing lines ---- */
 
 /* node3 counts from 1 again. It has restarted, so it may receive an unacknowledged command a second time. */
-static void a_restart_is_recognised_without_its_start_line(void **state)
+static void a_restart_is_recognised_without_its_start_line(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -97,9 +94,8 @@ static void a_restart_is_recognised_without_its_start_line(void **state)
 }
 
 /* The logs were copied while the nodes were running. The last command was still on its way to node3. */
-static void a_log_without_a_stop_leaves_the_last_state_unknown(void **state)
+static void a_log_without_a_stop_leaves_the_last_state_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -114,9 +110,8 @@ static void a_log_without_a_stop_leaves_the_last_state_unknown(void **state)
 }
 
 /* node2's log was copied before node2 sent a command that the other nodes then delivered. */
-static void a_command_sent_after_the_end_of_its_senders_log_is_no_creation(void **state)
+static void a_command_sent_after_the_end_of_its_senders_log_is_no_creation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int goes_on = 0; goes_on < 2; goes_on++) {
@@ -138,9 +133,8 @@ static void a_command_sent_after_the_end_of_its_senders_log_is_no_creation(void 
 
 /* ---- missing fields and logs ---- */
 
-static void a_missing_field_is_no_altered_field(void **state)
+static void a_missing_field_is_no_altered_field(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -154,9 +148,8 @@ static void a_missing_field_is_no_altered_field(void **state)
     made_end(&made);
 }
 
-static void a_log_without_numbers_proves_nothing_about_them(void **state)
+static void a_log_without_numbers_proves_nothing_about_them(void **)
 {
-    (void)state;
     const struct made_command unnumbered = {1, "node1", "x", "1", 0};
     struct made_logs made;
 
@@ -171,9 +164,8 @@ static void a_log_without_numbers_proves_nothing_about_them(void **state)
 }
 
 /* node2 is known only as a sender. It is a replica too, and may have ended with another state. */
-static void a_node_without_a_log_leaves_convergence_unknown(void **state)
+static void a_node_without_a_log_leaves_convergence_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_begin(&made);
@@ -195,12 +187,11 @@ static void a_node_without_a_log_leaves_convergence_unknown(void **state)
 
 /* ---- what clients read ---- */
 
-static const struct made_command get = {7, "node1", "x", NULL, 0};
+static const struct made_command get = {7, "node1", "x", nullptr, 0};
 
 /* The leader started from its disk, which had the numbers up to 5. The logs of those commands are missing. */
-static void a_value_from_before_the_logs_may_be_read(void **state)
+static void a_value_from_before_the_logs_may_be_read(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int from_disk = 0; from_disk < 2; from_disk++) {
@@ -218,9 +209,8 @@ static void a_value_from_before_the_logs_may_be_read(void **state)
 
 /* client1 set x after client2 had read that x was not set. If client2's lines follow client1's in the file,
  * the read seems to come after the write. */
-static void joined_client_logs_leave_linearizability_unknown(void **state)
+static void joined_client_logs_leave_linearizability_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte3");

@@ -117,16 +117,14 @@ static void expect_cause(struct run *run, enum guarantee guarantee, unsigned see
     for (size_t i = 0; i < verdict->evidence_count; i++) {
         cites_kill |= run->made.history.events[verdict->evidence[i]].kind == EVENT_KILL;
     }
-    if (strstr(buffer_string(&verdict->explanation), words_of[cause]) == NULL || cites_kill != is_kill) {
+    if (strstr(buffer_string(&verdict->explanation), words_of[cause]) == nullptr || cites_kill != is_kill) {
         fail_msg("seed %u, %s: expected \"%s\" in \"%s\"", seed, guarantee_name(guarantee), words_of[cause],
                  buffer_string(&verdict->explanation));
     }
 }
 
-static void every_verdict_names_the_cause_of_a_missing_delivery(void **state)
+static void every_verdict_names_the_cause_of_a_missing_delivery(void **)
 {
-    (void)state;
-
     for (unsigned seed = 0; seed < SEEDS; seed++) {
         enum cause cause = seed % CAUSE_COUNT;
         struct run run;
@@ -177,10 +175,8 @@ static unsigned rate_example(const struct history *history, uint32_t a, uint32_t
     return 1U + 2U * has_two_senders + has_one_key;
 }
 
-static void total_order_shows_two_senders_if_it_can(void **state)
+static void total_order_shows_two_senders_if_it_can(void **)
 {
-    (void)state;
-
     for (unsigned seed = 0; seed < SEEDS; seed++) {
         struct random random = {seed};
         struct made_command commands[COMMANDS];
@@ -231,7 +227,7 @@ static void serve_and_kill(struct made_logs *made, const char *target)
 
 static void expect_headline(struct made_logs *made, const char *expected)
 {
-    struct buffer headline = {0};
+    struct buffer headline = {};
 
     made_stop_all(made);
     outage_describe(&made->history, &made_judge(made)->clients.outage, &headline);
@@ -241,35 +237,32 @@ static void expect_headline(struct made_logs *made, const char *expected)
     made_end(made);
 }
 
-static void neither_a_read_nor_an_acknowledgement_hides_an_outage(void **state)
+static void neither_a_read_nor_an_acknowledgement_hides_an_outage(void **)
 {
-    (void)state;
     struct made_logs made;
 
     serve_and_kill(&made, "sequencer");
     made_set_safely(&made, &writes[1]);
-    made_call(&made, "client1", &writes[2], "unknown", NULL);
+    made_call(&made, "client1", &writes[2], "unknown", nullptr);
     made_wait_ms(&made, 1000);
     made_call(&made, "client1", &(struct made_command){4, "node2", "x"}, "ok", "\"1\"");
     expect_headline(&made, "The service stopped after \"kill sequencer\". 1 write was acknowledged, but "
                            "never applied. 1 request failed or got no answer.");
 }
 
-static void a_service_that_returns_has_not_stopped(void **state)
+static void a_service_that_returns_has_not_stopped(void **)
 {
-    (void)state;
     struct made_logs made;
 
     serve_and_kill(&made, "broker");
-    made_call(&made, "client1", &writes[1], "error", NULL);
+    made_call(&made, "client1", &writes[1], "error", nullptr);
     made_set_safely(&made, &writes[2]);
     made_deliver_at_all(&made, &writes[2]);
     expect_headline(&made, "");
 }
 
-static void the_client_of_a_dead_node_gives_up_without_an_outage(void **state)
+static void the_client_of_a_dead_node_gives_up_without_an_outage(void **)
 {
-    (void)state;
     struct made_logs made;
 
     serve_and_kill(&made, "node1");
@@ -277,9 +270,8 @@ static void the_client_of_a_dead_node_gives_up_without_an_outage(void **state)
     expect_headline(&made, "The clients gave up 9 of their 10 commands.");
 }
 
-static void an_outage_names_each_fault_that_was_in_effect(void **state)
+static void an_outage_names_each_fault_that_was_in_effect(void **)
 {
-    (void)state;
     struct made_logs made;
 
     serve_and_kill(&made, "broker1");
@@ -290,7 +282,7 @@ static void an_outage_names_each_fault_that_was_in_effect(void **state)
     made_set_safely(&made, &writes[1]);
     made_deliver(&made, "node1", &writes[1]);
     made_lab(&made, "kill", "broker3");
-    made_call(&made, "client1", &writes[2], "unknown", NULL);
+    made_call(&made, "client1", &writes[2], "unknown", nullptr);
     made_lab(&made, "pause", "sequencer");
     made_lab(&made, "resume", "sequencer");
     expect_headline(&made, "The service stopped after \"kill broker1, kill node3, kill broker3, pause "

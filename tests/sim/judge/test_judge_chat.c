@@ -56,7 +56,7 @@ static void publish(struct made_logs *made, const struct made_command *command)
     made_deliver(made, "server2", command);
     made_deliver(made, "server3", command);
     reply(made, "server1", command);
-    made_complete(made, command->sender, command, "ok", NULL);
+    made_complete(made, command->sender, command, "ok", nullptr);
 }
 
 static void message_line(struct made_logs *made, const char *node, const char *event, const char *id,
@@ -73,9 +73,8 @@ static void clock_line(struct made_logs *made, const char *node, const char *sta
 
 /* ---- correct runs ---- */
 
-static void a_good_run_holds(void **state)
+static void a_good_run_holds(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -99,13 +98,12 @@ static void a_good_run_holds(void **state)
     made_end(&made);
 }
 
-static void without_deliveries_of_servers_all_verdicts_are_unknown(void **state)
+static void without_deliveries_of_servers_all_verdicts_are_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &hello, "ok", NULL);
+    made_call(&made, "client1", &hello, "ok", nullptr);
     stop_all(&made);
     made_expect_all(&made, OUTCOME_UNKNOWN);
     made_end(&made);
@@ -113,9 +111,8 @@ static void without_deliveries_of_servers_all_verdicts_are_unknown(void **state)
 
 /* ---- nothing acknowledged is lost ---- */
 
-static void acknowledgements_need_a_clients_log(void **state)
+static void acknowledgements_need_a_clients_log(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -138,16 +135,15 @@ static void expect_of_server_behind(const char *partition, enum outcome outcome)
     made_invoke(&made, "client1", &hello);
     accept_write(&made, "server1", &hello);
     made_deliver(&made, "server2", &hello);
-    made_complete(&made, "client1", &hello, "ok", NULL);
+    made_complete(&made, "client1", &hello, "ok", nullptr);
     stop_all(&made);
     made_expect(&made, GUARANTEE_KEPT, outcome);
     made_expect(&made, GUARANTEE_EQUAL, outcome);
     made_end(&made);
 }
 
-static void a_server_that_stops_behind_a_partition_has_lost_nothing(void **state)
+static void a_server_that_stops_behind_a_partition_has_lost_nothing(void **)
 {
-    (void)state;
     expect_of_server_behind("server3|server1,server2", OUTCOME_UNKNOWN);
     expect_of_server_behind("", OUTCOME_VIOLATED);
     expect_of_server_behind("server1|server2,server3", OUTCOME_UNKNOWN); /* its primary is cut off */
@@ -155,11 +151,10 @@ static void a_server_that_stops_behind_a_partition_has_lost_nothing(void **state
 }
 
 /* The old primary acknowledges a write behind a partition that lasts to the end. */
-static void servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one(void **state)
+static void servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one(void **)
 {
     struct made_logs made;
 
-    (void)state;
     begin(&made);
     for (size_t i = 0; i < COUNT_OF(servers); i++) {
         made_line(&made, servers[i], "fault", ",\"fault\":\"settings\",\"partition\":\"%s\"",
@@ -167,21 +162,20 @@ static void servers_of_a_later_epoch_never_copy_a_write_of_an_earlier_one(void *
     }
     made_invoke(&made, "client1", &again);
     accept_write(&made, "server1", &again);
-    made_complete(&made, "client1", &again, "ok", NULL);
+    made_complete(&made, "client1", &again, "ok", nullptr);
     made.epoch = 130;
     made_invoke(&made, "client2", &other);
     accept_write(&made, "server2", &other);
     made_deliver(&made, "server3", &other);
-    made_complete(&made, "client2", &other, "ok", NULL);
+    made_complete(&made, "client2", &other, "ok", nullptr);
     stop_all(&made);
     made_expect_violated(&made, GUARANTEE_KEPT, "but server2 ends without it");
     made_end(&made);
 }
 
 /* server1 stores a write alone. The others begin a later epoch, in which another write gets its seq. */
-static void an_old_primary_may_still_drop_a_write_while_the_group_runs(void **state)
+static void an_old_primary_may_still_drop_a_write_while_the_group_runs(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -197,16 +191,15 @@ static void an_old_primary_may_still_drop_a_write_while_the_group_runs(void **st
     made_end(&made);
 }
 
-static void a_write_on_the_disks_of_killed_servers_is_lost_only_in_a_later_epoch(void **state)
+static void a_write_on_the_disks_of_killed_servers_is_lost_only_in_a_later_epoch(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
     made_invoke(&made, "client1", &again);
     accept_write(&made, "server1", &again);
     made_deliver(&made, "server2", &again);
-    made_complete(&made, "client1", &again, "ok", NULL);
+    made_complete(&made, "client1", &again, "ok", nullptr);
     made_lab(&made, "kill", "server1");
     made_lab(&made, "kill", "server2");
     made_wait_ms(&made, 1000);
@@ -218,14 +211,13 @@ static void a_write_on_the_disks_of_killed_servers_is_lost_only_in_a_later_epoch
     made_end(&made);
 }
 
-static void an_acknowledged_write_that_no_server_logged_is_lost(void **state)
+static void an_acknowledged_write_that_no_server_logged_is_lost(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
     publish(&made, &hello);
-    made_call(&made, "client1", &again, "ok", NULL);
+    made_call(&made, "client1", &again, "ok", nullptr);
     stop_all(&made);
     made_expect_violated(&made, GUARANTEE_KEPT, "no server logged the write");
     made_expect(&made, GUARANTEE_EQUAL, OUTCOME_HOLDS);
@@ -233,15 +225,14 @@ static void an_acknowledged_write_that_no_server_logged_is_lost(void **state)
 }
 
 /* server1 drops the write that only it had accepted, and copies the others' changes. */
-static void an_acknowledged_write_that_a_server_drops_is_lost(void **state)
+static void an_acknowledged_write_that_a_server_drops_is_lost(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
     made_invoke(&made, "client1", &hello);
     accept_write(&made, "server1", &hello);
-    made_complete(&made, "client1", &hello, "ok", NULL);
+    made_complete(&made, "client1", &hello, "ok", nullptr);
     made_line(&made, "server1", "recover", ",\"reason\":\"forget\"");
     for (size_t i = 0; i < COUNT_OF(servers); i++) {
         made_deliver(&made, servers[i], &other);
@@ -252,9 +243,8 @@ static void an_acknowledged_write_that_a_server_drops_is_lost(void **state)
     made_end(&made);
 }
 
-static void the_reply_of_a_server_counts_for_a_client_without_a_log(void **state)
+static void the_reply_of_a_server_counts_for_a_client_without_a_log(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -278,9 +268,8 @@ static void begin_with_old_disks(struct made_logs *made)
     made_deliver(made, "server1", &again);
 }
 
-static void servers_with_old_disks_are_compared_by_seq(void **state)
+static void servers_with_old_disks_are_compared_by_seq(void **)
 {
-    (void)state;
     const struct made_command later = {4, "client1", "geral", "later", 3};
     struct made_logs made;
 
@@ -298,13 +287,12 @@ static void servers_with_old_disks_are_compared_by_seq(void **state)
     made_end(&made);
 }
 
-static void a_write_that_is_older_than_a_log_is_unknown(void **state)
+static void a_write_that_is_older_than_a_log_is_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin_with_old_disks(&made);
-    made_call(&made, "client1", &again, "ok", NULL);
+    made_call(&made, "client1", &again, "ok", nullptr);
     stop_all(&made);
     made_expect(&made, GUARANTEE_EQUAL, OUTCOME_UNKNOWN);
     made_expect(&made, GUARANTEE_KEPT, OUTCOME_UNKNOWN);
@@ -312,9 +300,8 @@ static void a_write_that_is_older_than_a_log_is_unknown(void **state)
 }
 
 /* A crash loses a change that was logged, but not yet on the disk. */
-static void a_crash_loses_an_unflushed_write(void **state)
+static void a_crash_loses_an_unflushed_write(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -342,9 +329,8 @@ static void restart_with_a_repair(struct made_logs *made)
     made_line(made, "server3", "recover", ",\"seq\":1,\"epoch\":65");
 }
 
-static void the_repair_of_a_file_drops_no_earlier_write(void **state)
+static void the_repair_of_a_file_drops_no_earlier_write(void **)
 {
-    (void)state;
     struct made_logs made;
 
     restart_with_a_repair(&made);
@@ -361,9 +347,8 @@ static void the_repair_of_a_file_drops_no_earlier_write(void **state)
     made_end(&made);
 }
 
-static void a_server_that_is_down_in_the_end_may_lack_writes(void **state)
+static void a_server_that_is_down_in_the_end_may_lack_writes(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int is_killed = 0; is_killed < 2; is_killed++) {
@@ -377,7 +362,7 @@ static void a_server_that_is_down_in_the_end_may_lack_writes(void **state)
         accept_write(&made, "server1", &hello);
         made_deliver(&made, "server2", &hello);
         reply(&made, "server1", &hello);
-        made_complete(&made, "client1", &hello, "ok", NULL);
+        made_complete(&made, "client1", &hello, "ok", nullptr);
         made_wait_ms(&made, 1000);
         made_line(&made, "server1", "stop", "%s", "");
         made_line(&made, "server2", "stop", "%s", "");
@@ -388,9 +373,8 @@ static void a_server_that_is_down_in_the_end_may_lack_writes(void **state)
 }
 
 /* server3's log was copied first, while the chat was running. */
-static void a_log_that_ends_early_proves_no_loss(void **state)
+static void a_log_that_ends_early_proves_no_loss(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int goes_on = 0; goes_on < 2; goes_on++) {
@@ -399,7 +383,7 @@ static void a_log_that_ends_early_proves_no_loss(void **state)
         made_invoke(&made, "client1", &again);
         accept_write(&made, "server1", &again);
         made_deliver(&made, "server2", &again);
-        made_complete(&made, "client1", &again, "ok", NULL);
+        made_complete(&made, "client1", &again, "ok", nullptr);
         message_line(&made, "server3", "send", "a", 7);
         if (goes_on) {
             made_stop(&made, "server1");
@@ -414,9 +398,8 @@ static void a_log_that_ends_early_proves_no_loss(void **state)
 
 /* ---- identical data, once, in order ---- */
 
-static void different_writes_with_one_number_violate_equality(void **state)
+static void different_writes_with_one_number_violate_equality(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -430,9 +413,8 @@ static void different_writes_with_one_number_violate_equality(void **state)
     made_end(&made);
 }
 
-static void a_retry_that_takes_effect_twice_is_a_violation(void **state)
+static void a_retry_that_takes_effect_twice_is_a_violation(void **)
 {
-    (void)state;
     struct made_command twice = hello;
     struct made_logs made;
 
@@ -448,9 +430,8 @@ static void a_retry_that_takes_effect_twice_is_a_violation(void **state)
     made_end(&made);
 }
 
-static void a_subscriber_that_receives_in_another_order_is_a_violation(void **state)
+static void a_subscriber_that_receives_in_another_order_is_a_violation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -473,20 +454,19 @@ static void take_over_volume(struct made_logs *made)
     made_invoke(made, "client1", &hello);
     accept_write(made, "server1", &hello);
     reply(made, "server1", &hello);
-    made_complete(made, "client1", &hello, "ok", NULL);
+    made_complete(made, "client1", &hello, "ok", nullptr);
     made->epoch = 130;
     made_line(made, "server2", "recover", ",\"seq\":1,\"epoch\":65,\"from\":\"volume\"");
     made_line(made, "server2", "elect", ",\"state\":\"leads\",\"epoch\":130");
     made_invoke(made, "client2", &other);
     accept_write(made, "server2", &other);
     reply(made, "server2", &other);
-    made_complete(made, "client2", &other, "ok", NULL);
+    made_complete(made, "client2", &other, "ok", nullptr);
     made->epoch = 65;
 }
 
-static void a_new_leader_of_a_volume_continues_the_old_ones_log(void **state)
+static void a_new_leader_of_a_volume_continues_the_old_ones_log(void **)
 {
-    (void)state;
     struct made_logs made;
 
     take_over_volume(&made);
@@ -498,9 +478,8 @@ static void a_new_leader_of_a_volume_continues_the_old_ones_log(void **state)
 }
 
 /* The logs of running containers have no end. server2 and server3 have never led. */
-static void a_server_that_never_led_a_volume_delivers_nothing(void **state)
+static void a_server_that_never_led_a_volume_delivers_nothing(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_begin(&made);
@@ -513,22 +492,21 @@ static void a_server_that_never_led_a_volume_delivers_nothing(void **state)
     made_invoke(&made, "client1", &hello);
     accept_write(&made, "server1", &hello);
     reply(&made, "server1", &hello);
-    made_complete(&made, "client1", &hello, "ok", NULL);
+    made_complete(&made, "client1", &hello, "ok", nullptr);
     made_expect(&made, GUARANTEE_KEPT, OUTCOME_HOLDS);
     made_end(&made);
 }
 
 /* A fence that does not hold: the paused leader resumes, and no server reads its writes. */
-static void an_unfenced_leader_loses_its_writes(void **state)
+static void an_unfenced_leader_loses_its_writes(void **)
 {
-    (void)state;
     struct made_logs made;
 
     take_over_volume(&made);
     made_invoke(&made, "client1", &again);
     accept_write(&made, "server1", &again);
     reply(&made, "server1", &again);
-    made_complete(&made, "client1", &again, "ok", NULL);
+    made_complete(&made, "client1", &again, "ok", nullptr);
     stop_all(&made);
     made_expect_violated(&made, GUARANTEE_KEPT, "client1 got OK for");
     made_expect_violated(&made, GUARANTEE_ONE_PRIMARY, "in epoch 65, after server2 had acknowledged");
@@ -551,20 +529,19 @@ static void two_servers_accept_writes(struct made_logs *made, bool accepted_earl
     made_invoke(made, "client2", &other);
     accept_write(made, "server2", &other);
     reply(made, "server2", &other);
-    made_complete(made, "client2", &other, "ok", NULL);
+    made_complete(made, "client2", &other, "ok", nullptr);
     made->epoch = 65;
     if (!accepted_earlier) {
         accept_write(made, "server1", &hello);
     }
     reply(made, "server1", &hello);
-    made_complete(made, "client1", &hello, "ok", NULL);
+    made_complete(made, "client1", &hello, "ok", nullptr);
     made_lab(made, "heal", "server1");
     stop_all(made);
 }
 
-static void two_primaries_are_shown(void **state)
+static void two_primaries_are_shown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     two_servers_accept_writes(&made, false);
@@ -573,9 +550,8 @@ static void two_primaries_are_shown(void **state)
     made_end(&made);
 }
 
-static void a_write_accepted_earlier_is_no_second_reign(void **state)
+static void a_write_accepted_earlier_is_no_second_reign(void **)
 {
-    (void)state;
     struct made_logs made;
 
     two_servers_accept_writes(&made, true);
@@ -587,11 +563,10 @@ static void a_write_accepted_earlier_is_no_second_reign(void **state)
 
 /* A repeated request is numbered by two primaries, and the later one's log is read first. The listener's
  * start line names no machine, as in the logs of 1.6.0. */
-static void the_processes_of_one_run_share_one_clock(void **state)
+static void the_processes_of_one_run_share_one_clock(void **)
 {
     struct made_logs made;
 
-    (void)state;
     made_begin(&made);
     for (size_t i = 0; i < COUNT_OF(servers); i++) {
         made_line(&made, servers[i], "start", ",\"part\":\"parte5\",\"role\":\"server\",\"machine\":\"m\"");
@@ -614,9 +589,8 @@ static void the_processes_of_one_run_share_one_clock(void **state)
     made_end(&made);
 }
 
-static void a_receive_must_have_a_later_clock_than_its_send(void **state)
+static void a_receive_must_have_a_later_clock_than_its_send(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -628,9 +602,8 @@ static void a_receive_must_have_a_later_clock_than_its_send(void **state)
     made_end(&made);
 }
 
-static void a_clock_must_not_go_back(void **state)
+static void a_clock_must_not_go_back(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -642,9 +615,8 @@ static void a_clock_must_not_go_back(void **state)
     made_end(&made);
 }
 
-static void a_restart_may_reset_a_clock(void **state)
+static void a_restart_may_reset_a_clock(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -660,9 +632,8 @@ static void a_restart_may_reset_a_clock(void **state)
     made_end(&made);
 }
 
-static void clocks_must_be_within_the_bound_after_a_round(void **state)
+static void clocks_must_be_within_the_bound_after_a_round(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);

@@ -3,7 +3,7 @@
 #include "tests/unit/unit.h"
 
 static const struct made_command set_a = {1, "node1", "x", "a", 0};
-static const struct made_command get_1 = {3, "node1", "x", NULL, 0};
+static const struct made_command get_1 = {3, "node1", "x", nullptr, 0};
 
 static void begin(struct made_logs *made)
 {
@@ -21,9 +21,8 @@ static const struct verdict *verdict_of(struct made_logs *made)
 
 /* Two writes of each value, all concurrent. The reads fit no order, but the search must try every set of the
  * writes. */
-static void a_search_that_gives_up_leaves_the_verdict_unknown(void **state)
+static void a_search_that_gives_up_leaves_the_verdict_unknown(void **)
 {
-    (void)state;
     static const char *const values[] = {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9",
                                          "a", "b", "c", "d", "e", "f", "g", "h", "i", "j"};
     static const char *const seen[] = {"\"0\"", "\"1\"", "\"0\"", "\"1\"", "\"0\""};
@@ -35,12 +34,12 @@ static void a_search_that_gives_up_leaves_the_verdict_unknown(void **state)
         made_invoke(&made, "client1", &set);
     }
     for (unsigned i = 0; i < 5; i++) {
-        struct made_command get = {200 + i, "node1", "x", NULL, 0};
+        struct made_command get = {200 + i, "node1", "x", nullptr, 0};
         made_call(&made, "client2", &get, "ok", seen[i]);
     }
     for (unsigned i = 0; i < 40; i++) {
         struct made_command set = {100 + i, "node1", "x", values[i / 2], 0};
-        made_complete(&made, "client1", &set, "ok", NULL);
+        made_complete(&made, "client1", &set, "ok", nullptr);
     }
     const struct verdict *verdict = verdict_of(&made);
     assert_int_equal(verdict->outcome, OUTCOME_UNKNOWN);
@@ -50,28 +49,26 @@ static void a_search_that_gives_up_leaves_the_verdict_unknown(void **state)
     made_end(&made);
 }
 
-static void without_a_read_there_is_nothing_to_judge(void **state)
+static void without_a_read_there_is_nothing_to_judge(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
     assert_true(verdict_of(&made)->not_applicable);
-    made_call(&made, "client1", &set_a, "ok", NULL);
-    made_call(&made, "client1", &get_1, "unknown", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
+    made_call(&made, "client1", &get_1, "unknown", nullptr);
     assert_true(verdict_of(&made)->not_applicable);
     assert_int_equal(made.judgement.verdicts[GUARANTEE_LINEARIZABLE].outcome, OUTCOME_HOLDS);
     assert_true(made.judgement.verdicts[GUARANTEE_GAP_FREE].not_applicable);
     made_end(&made);
 }
 
-static void an_inconsistent_log_of_clients_leaves_the_verdict_unknown(void **state)
+static void an_inconsistent_log_of_clients_leaves_the_verdict_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_complete(&made, "client1", &set_a, "ok", NULL); /* a completion without an invocation */
+    made_complete(&made, "client1", &set_a, "ok", nullptr); /* a completion without an invocation */
     made_call(&made, "client1", &get_1, "ok", "null");
     assert_int_equal(verdict_of(&made)->outcome, OUTCOME_UNKNOWN);
     assert_int_equal(made.history.problem_count, 1);
@@ -79,7 +76,7 @@ static void an_inconsistent_log_of_clients_leaves_the_verdict_unknown(void **sta
 
     begin(&made);
     made_invoke(&made, "client2", &set_a);
-    made_call(&made, "client1", &set_a, "ok", NULL); /* invoked twice */
+    made_call(&made, "client1", &set_a, "ok", nullptr); /* invoked twice */
     made_call(&made, "client1", &get_1, "ok", "\"a\"");
     assert_int_equal(verdict_of(&made)->outcome, OUTCOME_UNKNOWN);
     made_end(&made);
@@ -95,9 +92,8 @@ static void an_inconsistent_log_of_clients_leaves_the_verdict_unknown(void **sta
 
 /* ---- the summary ---- */
 
-static void clients_are_counted_and_timed(void **state)
+static void clients_are_counted_and_timed(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -106,9 +102,9 @@ static void clients_are_counted_and_timed(void **state)
         made_invoke(&made, "client1.1", &command);
         made.latency_us = i * 1000;
         if (i <= 200) {
-            made_complete(&made, "client1.1", &command, "ok", NULL);
+            made_complete(&made, "client1.1", &command, "ok", nullptr);
         } else if (i <= 202) { /* the last one never ends */
-            made_complete(&made, "client1.1", &command, i == 201 ? "error" : "unknown", NULL);
+            made_complete(&made, "client1.1", &command, i == 201 ? "error" : "unknown", nullptr);
         }
     }
     const struct clients_summary *clients = &made_judge(&made)->clients;

@@ -11,9 +11,8 @@ static const struct made_command unnumbered[] = {{1, "node1", "x", "1", 0},
 
 /* ---- delivery ---- */
 
-static void a_node_killed_for_good_owes_nothing(void **state)
+static void a_node_killed_for_good_owes_nothing(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -31,9 +30,8 @@ static void a_node_killed_for_good_owes_nothing(void **state)
     made_end(&made);
 }
 
-static void a_restarted_node_must_deliver_what_was_queued_for_it(void **state)
+static void a_restarted_node_must_deliver_what_was_queued_for_it(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int reaches = 0; reaches < 2; reaches++) {
@@ -60,9 +58,8 @@ static void a_restarted_node_must_deliver_what_was_queued_for_it(void **state)
     }
 }
 
-static void a_loss_after_ok_violates_delivery(void **state)
+static void a_loss_after_ok_violates_delivery(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -75,14 +72,13 @@ static void a_loss_after_ok_violates_delivery(void **state)
     made_end(&made);
 }
 
-static void an_acknowledged_command_is_owed_even_without_its_send_line(void **state)
+static void an_acknowledged_command_is_owed_even_without_its_send_line(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte3");
     made_invoke(&made, "client1", &unnumbered[0]);
-    made_complete(&made, "client1", &unnumbered[0], "ok", NULL);
+    made_complete(&made, "client1", &unnumbered[0], "ok", nullptr);
     made_lab(&made, "kill", "node1");
     made_start(&made, "node1", "parte3", "node");
     made_stop_all(&made);
@@ -100,7 +96,7 @@ static void send_and_crash(struct made_logs *made, bool has_client, size_t deliv
     made_send(made, "node1", &unnumbered[0]);
     made_lab(made, "kill", "node1");
     if (has_client) {
-        made_complete(made, "client1", &unnumbered[0], "unknown", NULL);
+        made_complete(made, "client1", &unnumbered[0], "unknown", nullptr);
     }
     for (size_t i = 1; i <= deliveries; i++) {
         made_deliver(made, made_nodes[i], &unnumbered[0]);
@@ -110,9 +106,8 @@ static void send_and_crash(struct made_logs *made, bool has_client, size_t deliv
     made_stop(made, "node3");
 }
 
-static void the_command_of_a_crashed_sender_must_reach_all_nodes_or_none(void **state)
+static void the_command_of_a_crashed_sender_must_reach_all_nodes_or_none(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int has_client = 0; has_client < 2; has_client++) {
@@ -151,9 +146,8 @@ static void deliver_two_and_crash(struct made_logs *made, const struct made_comm
     made_stop_all(made);
 }
 
-static void the_last_instant_before_a_crash_is_not_judged(void **state)
+static void the_last_instant_before_a_crash_is_not_judged(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int kill_is_logged = 0; kill_is_logged < 2; kill_is_logged++) {
@@ -175,9 +169,8 @@ static void hold_line(struct made_logs *made, const char *fault)
               fault, unnumbered[0].number);
 }
 
-static void a_message_that_is_held_at_a_crash_was_not_delivered(void **state)
+static void a_message_that_is_held_at_a_crash_was_not_delivered(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int is_released = 0; is_released < 2; is_released++) {
@@ -198,9 +191,8 @@ static void a_message_that_is_held_at_a_crash_was_not_delivered(void **state)
     }
 }
 
-static void a_node_that_leaves_properly_is_owed_nothing_until_it_is_back(void **state)
+static void a_node_that_leaves_properly_is_owed_nothing_until_it_is_back(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -216,9 +208,8 @@ static void a_node_that_leaves_properly_is_owed_nothing_until_it_is_back(void **
     made_end(&made);
 }
 
-static void a_command_in_transit_when_a_node_left_is_not_judged(void **state)
+static void a_command_in_transit_when_a_node_left_is_not_judged(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -233,9 +224,8 @@ static void a_command_in_transit_when_a_node_left_is_not_judged(void **state)
     made_end(&made);
 }
 
-static void a_kill_after_a_stop_excuses_no_loss(void **state)
+static void a_kill_after_a_stop_excuses_no_loss(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -250,9 +240,8 @@ static void a_kill_after_a_stop_excuses_no_loss(void **state)
 
 /* ---- duplicates, and no creation ---- */
 
-static void a_delivery_after_a_restart_is_no_duplicate(void **state)
+static void a_delivery_after_a_restart_is_no_duplicate(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -267,9 +256,8 @@ static void a_delivery_after_a_restart_is_no_duplicate(void **state)
     made_end(&made);
 }
 
-static void a_command_in_an_installed_state_must_not_be_delivered_again(void **state)
+static void a_command_in_an_installed_state_must_not_be_delivered_again(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int again = 0; again < 2; again++) {
@@ -297,9 +285,8 @@ static void a_command_in_an_installed_state_must_not_be_delivered_again(void **s
 }
 
 /* The sender logged another send, so it would have logged this one. */
-static void a_send_that_was_lost_with_its_sender_is_no_creation(void **state)
+static void a_send_that_was_lost_with_its_sender_is_no_creation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int crashes = 0; crashes < 2; crashes++) {
@@ -320,9 +307,8 @@ static void a_send_that_was_lost_with_its_sender_is_no_creation(void **state)
 
 /* A subscriber has no incarnations, so the crash of another process does not excuse the loss of its
  * command. */
-static void a_subscribers_send_is_owed_after_any_crash(void **state)
+static void a_subscribers_send_is_owed_after_any_crash(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");

@@ -235,11 +235,10 @@ static bool is_violated(struct run *run, enum guarantee guarantee)
     return run->made.judgement.verdicts[guarantee].outcome == OUTCOME_VIOLATED;
 }
 
-static void a_cut_hides_no_violation_and_causes_none(void **state)
+static void a_cut_hides_no_violation_and_causes_none(void **)
 {
     unsigned doubts = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= RUNS; seed++) {
         struct run run;
         enum fault fault = seed % FAULT_COUNT;

@@ -19,7 +19,7 @@ enum {
     INCARNATIONS = 12,
     LINES = 256,
     NONE = -1
-};                                   /* the limits of a run */
+}; /* the limits of a run */
 enum { CLIENTS = NODES, LAB, LOGS }; /* the logs after the nodes' */
 enum mistake { NO_MISTAKE, SWAP, SKIP, REPEAT, ALTER, STALE_READ, MISTAKES };
 enum damage { NO_DAMAGE, SKEW, CUT_HEAD, CUT_TAIL, LOST_LINE, STILL_RUNNING, DAMAGES };
@@ -49,7 +49,7 @@ struct true_incarnation {
 };
 
 struct true_node {
-    struct true_incarnation *incarnation; /* the latest; NULL before the node joins */
+    struct true_incarnation *incarnation; /* the latest; nullptr before the node joins */
     int joined;                           /* the number of commands sent before it joined */
     int next;                             /* the next command to deliver */
     unsigned has, sent;
@@ -81,7 +81,7 @@ static bool is_in(unsigned commands, int command)
 
 static bool is_up(const struct true_node *node)
 {
-    return node->incarnation != NULL && !node->incarnation->killed;
+    return node->incarnation != nullptr && !node->incarnation->killed;
 }
 
 /* ---- a run ---- */
@@ -117,7 +117,7 @@ static void start_node(struct true_run *run, int n)
 {
     struct true_node *node = &run->nodes[n];
 
-    if (node->incarnation == NULL) {
+    if (node->incarnation == nullptr) {
         node->joined = node->next = run->command_count;
     }
     node->incarnation = &run->incarnations[run->incarnation_count++];
@@ -450,7 +450,7 @@ static void write_logs(struct true_run *run, enum damage damage, struct buffer l
     static const int64_t skew_units_us[] = {0, 10, 5000, 7200000};
     int at = draw(run, run->line_count);
     int victim = run->lines[at].log < NODES ? run->lines[at].log : NONE;
-    int64_t skews_us[LOGS] = {0};
+    int64_t skews_us[LOGS] = {};
 
     for (int i = at; i < run->line_count; i++) {
         if (run->lines[i].kind == EVENT_KILL && run->lines[i].node == victim) {
@@ -471,7 +471,7 @@ static void write_logs(struct true_run *run, enum damage damage, struct buffer l
 
 static void read_logs(const struct buffer logs[LOGS], struct history *history)
 {
-    struct log_line_reader reader = {0};
+    struct log_line_reader reader = {};
     struct log_record record;
 
     for (uint32_t log = 0; log < LOGS; log++) {
@@ -538,8 +538,8 @@ static void compare_seed(unsigned seed, bool shows_logs, struct tally *tally)
 {
     enum damage damage = (enum damage)(seed % DAMAGES);
     struct buffer logs[LOGS] = {{0}};
-    struct truth truth = {0};
-    struct history history = {0};
+    struct truth truth = {};
+    struct history history = {};
     struct judgement judgement;
 
     make_run(seed, damage, logs, &truth);
@@ -577,16 +577,15 @@ static void compare_seed(unsigned seed, bool shows_logs, struct tally *tally)
 /* Returns the variable's value, or `number` if it has none. */
 static unsigned setting(const char *name, int64_t number)
 {
-    text_to_int(text_of(getenv(name) != NULL ? getenv(name) : ""), 0, INT32_MAX, &number);
+    text_to_int(text_of(getenv(name) != nullptr ? getenv(name) : ""), 0, INT32_MAX, &number);
     return (unsigned)number;
 }
 
-static void the_judge_never_contradicts_brute_force(void **state)
+static void the_judge_never_contradicts_brute_force(void **)
 {
-    (void)state;
     unsigned first = setting("SEED", 0);
     unsigned count = setting("HISTORIES", 20000);
-    struct tally tally = {0};
+    struct tally tally = {};
 
     for (unsigned seed = first; seed < first + count; seed++) {
         compare_seed(seed, count == 1, &tally);

@@ -20,7 +20,7 @@
 
 static struct sim_options draw_options(struct random *random)
 {
-    struct sim_options options = {0};
+    struct sim_options options = {};
 
     options.nodes = 2 + (unsigned)random_below(random, 3);
     options.operations = 1 + (unsigned)random_below(random, 24);
@@ -72,7 +72,7 @@ static void drop_kind(struct sim_log *log, const char *event)
 
     snprintf(needle, sizeof needle, "\"event\":\"%s\"", event);
     for (size_t i = log->count; i > 0; i--) {
-        if (strstr(log->lines[i - 1], needle) != NULL) {
+        if (strstr(log->lines[i - 1], needle) != nullptr) {
             log_drop_line(log, i - 1);
         }
     }
@@ -120,7 +120,7 @@ static void forget_field(struct sim *sim, struct random *random)
     for (unsigned node = 0; node < sim->options.nodes; node++) {
         for (size_t i = 0; i < sim->logs[node].count; i++) {
             char *found = strstr(sim->logs[node].lines[i], field);
-            if (found != NULL) {
+            if (found != nullptr) {
                 found[1] = '_'; /* an unknown field */
             }
         }
@@ -219,9 +219,8 @@ static const struct {
     {"clocks set", set_clocks},
 };
 
-static void no_verdict_contradicts_what_happened(void **state)
+static void no_verdict_contradicts_what_happened(void **)
 {
-    (void)state;
     struct random random = {1803};
     unsigned known = 0;
     unsigned doubted = 0; /* unknown verdicts for logs whose only fault is a wrong clock */
@@ -231,8 +230,8 @@ static void no_verdict_contradicts_what_happened(void **state)
     for (unsigned run = 0; run < RUNS; run++) {
         struct sim_options options = draw_options(&random);
         size_t kind = run % (COUNT_OF(distortions));
-        enum outcome truth[GUARANTEE_COUNT] = {0};
-        enum outcome damaged[GUARANTEE_COUNT] = {0};
+        enum outcome truth[GUARANTEE_COUNT] = {};
+        enum outcome damaged[GUARANTEE_COUNT] = {};
         struct sim sim;
         struct history history;
 
@@ -270,7 +269,7 @@ static void no_verdict_contradicts_what_happened(void **state)
 static bool has_event(const struct sim_log *log, const char *event)
 {
     for (size_t i = 0; i < log->count; i++) {
-        if (strstr(log->lines[i], event) != NULL) {
+        if (strstr(log->lines[i], event) != nullptr) {
             return true;
         }
     }
@@ -279,9 +278,8 @@ static bool has_event(const struct sim_log *log, const char *event)
 
 /* A run that keeps every guarantee, with numbered commands, a client, a crash, a new epoch and an installed
  * state. Only one line shows that state. Without it, node3 seems to have lost everything. */
-static void no_damage_makes_a_good_run_violate_a_guarantee(void **state)
+static void no_damage_makes_a_good_run_violate_a_guarantee(void **)
 {
-    (void)state;
     struct random random = {1805};
 
     for (unsigned i = 0; i < RUNS; i++) {
@@ -324,9 +322,8 @@ static void judge_part(struct sim *joined, const struct history_runs *runs, size
     history_free(&history);
 }
 
-static void two_runs_in_one_file_get_their_own_verdicts(void **state)
+static void two_runs_in_one_file_get_their_own_verdicts(void **)
 {
-    (void)state;
     struct random random = {1804};
 
     for (unsigned i = 0; i < RUNS / 8; i++) {
@@ -334,7 +331,7 @@ static void two_runs_in_one_file_get_their_own_verdicts(void **state)
         struct sim sims[2];
         enum outcome truth[2][GUARANTEE_COUNT] = {{0}};
         struct history history;
-        struct history_runs runs = {0};
+        struct history_runs runs = {};
         for (size_t run = 0; run < 2; run++) {
             options.network.seed = random_next(&random);
             sim_run(&sims[run], &options);
@@ -352,7 +349,7 @@ static void two_runs_in_one_file_get_their_own_verdicts(void **state)
         history_find_runs(&history, options.nodes, &runs);
         assert_int_equal(runs.count, 2);
         for (size_t run = 0; run < 2; run++) {
-            enum outcome damaged[GUARANTEE_COUNT] = {0};
+            enum outcome damaged[GUARANTEE_COUNT] = {};
             judge_part(&sims[0], &runs, run, damaged);
             assert_memory_equal(damaged, truth[run], sizeof damaged);
         }
@@ -366,7 +363,7 @@ static void two_runs_in_one_file_get_their_own_verdicts(void **state)
 static void add_line(struct history *history, unsigned node, const char *year, const char *event,
                      unsigned command)
 {
-    struct log_line_reader reader = {0};
+    struct log_line_reader reader = {};
     struct log_record record;
     char line[300];
 
@@ -382,11 +379,10 @@ static void add_line(struct history *history, unsigned node, const char *year, c
 
 /* Each node delivers its predecessor's command thousands of years before the send, so the offsets add up
  * along the chain. No message links the last two nodes to it. */
-static void the_uncertainty_of_clocks_never_overflows(void **state)
+static void the_uncertainty_of_clocks_never_overflows(void **)
 {
-    (void)state;
     const unsigned nodes = 60;
-    struct history history = {0};
+    struct history history = {};
     int64_t sum;
 
     for (unsigned node = 0; node < nodes; node++) {

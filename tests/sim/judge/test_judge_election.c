@@ -20,9 +20,8 @@ static void begin(struct made_logs *made)
     follow(made, "node2", "node3");
 }
 
-static void an_election_holds_if_all_follow_the_highest(void **state)
+static void an_election_holds_if_all_follow_the_highest(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -33,9 +32,8 @@ static void an_election_holds_if_all_follow_the_highest(void **state)
     made_end(&made);
 }
 
-static void two_leaders_violate_both_guarantees(void **state)
+static void two_leaders_violate_both_guarantees(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -47,9 +45,8 @@ static void two_leaders_violate_both_guarantees(void **state)
     made_end(&made);
 }
 
-static void a_node_without_a_leader_is_a_violation(void **state)
+static void a_node_without_a_leader_is_a_violation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -60,9 +57,8 @@ static void a_node_without_a_leader_is_a_violation(void **state)
 }
 
 /* node3 is down: it must not be followed, and its own leader does not count. */
-static void a_node_that_is_down_neither_leads_nor_follows(void **state)
+static void a_node_that_is_down_neither_leads_nor_follows(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);

@@ -13,9 +13,8 @@ static void ask_both(struct made_logs *made)
     made_deliver(made, "node1", &ana);
 }
 
-static void entries_one_after_the_other_hold(void **state)
+static void entries_one_after_the_other_hold(void **)
 {
-    (void)state;
     struct made_logs made;
 
     ask_both(&made);
@@ -27,9 +26,8 @@ static void entries_one_after_the_other_hold(void **state)
     made_end(&made);
 }
 
-static void two_nodes_inside_at_once_violate_exclusion(void **state)
+static void two_nodes_inside_at_once_violate_exclusion(void **)
 {
-    (void)state;
     struct made_logs made;
 
     ask_both(&made);
@@ -42,9 +40,8 @@ static void two_nodes_inside_at_once_violate_exclusion(void **state)
     made_end(&made);
 }
 
-static void a_node_that_never_enters_violates_entry(void **state)
+static void a_node_that_never_enters_violates_entry(void **)
 {
-    (void)state;
     struct made_logs made;
 
     ask_both(&made);
@@ -56,9 +53,8 @@ static void a_node_that_never_enters_violates_entry(void **state)
 }
 
 /* node2's log ends before the others': it may have entered, and while node1 was inside. */
-static void a_cut_log_proves_nothing(void **state)
+static void a_cut_log_proves_nothing(void **)
 {
-    (void)state;
     struct made_logs made;
 
     ask_both(&made);

@@ -11,9 +11,8 @@ static const struct made_command unnumbered[] = {{1, "node1", "x", "1", 0},
 
 /* ---- convergence ---- */
 
-static void the_explanation_names_a_restart_that_lost_the_state(void **state)
+static void the_explanation_names_a_restart_that_lost_the_state(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -32,9 +31,8 @@ static void the_explanation_names_a_restart_that_lost_the_state(void **state)
     made_end(&made);
 }
 
-static void an_installed_state_counts_as_its_commands(void **state)
+static void an_installed_state_counts_as_its_commands(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int wrong = 0; wrong < 2; wrong++) {
@@ -60,9 +58,8 @@ static void an_installed_state_counts_as_its_commands(void **state)
     }
 }
 
-static void an_installed_state_that_no_log_explains_is_not_guessed(void **state)
+static void an_installed_state_that_no_log_explains_is_not_guessed(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int all_have_it = 0; all_have_it < 2; all_have_it++) {
@@ -82,9 +79,8 @@ static void an_installed_state_that_no_log_explains_is_not_guessed(void **state)
     }
 }
 
-static void a_different_count_of_keys_leaves_convergence_unknown(void **state)
+static void a_different_count_of_keys_leaves_convergence_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte3");
@@ -100,9 +96,8 @@ static void a_different_count_of_keys_leaves_convergence_unknown(void **state)
 
 /* ---- orders ---- */
 
-static void orders_are_judged_within_one_incarnation(void **state)
+static void orders_are_judged_within_one_incarnation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int same_incarnation = 0; same_incarnation < 2; same_incarnation++) {
@@ -129,9 +124,8 @@ static void orders_are_judged_within_one_incarnation(void **state)
 }
 
 /* node2 had delivered the first command before it crashed: its later commands do not depend on that one. */
-static void a_crash_ends_causal_dependencies(void **state)
+static void a_crash_ends_causal_dependencies(void **)
 {
-    (void)state;
     const struct made_command later = {9, "node2", "z", "9", 0};
     struct made_logs made;
 
@@ -155,9 +149,8 @@ static void a_crash_ends_causal_dependencies(void **state)
     }
 }
 
-static void a_sequencer_is_no_replica_and_no_sender(void **state)
+static void a_sequencer_is_no_replica_and_no_sender(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_begin(&made);
@@ -180,9 +173,8 @@ static void a_sequencer_is_no_replica_and_no_sender(void **state)
     made_end(&made);
 }
 
-static void forwarding_a_command_does_not_change_its_sender(void **state)
+static void forwarding_a_command_does_not_change_its_sender(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int coordinator = 0; coordinator < 2; coordinator++) {
@@ -213,9 +205,8 @@ static void forwarding_a_command_does_not_change_its_sender(void **state)
 
 /* ---- messages between rules ---- */
 
-static void messages_between_rules_cause_no_unknown_verdict(void **state)
+static void messages_between_rules_cause_no_unknown_verdict(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");

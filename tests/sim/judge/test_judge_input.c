@@ -37,7 +37,7 @@ static void make_run(struct made_logs *made)
 /* Writes the lines of all nodes, each between `before` and `after`. */
 static struct buffer join(struct made_logs *made, const char *before, const char *after)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     for (size_t i = 0; i < made->count; i++) {
         for (size_t l = 0; l < made->logs[i].count; l++) {
@@ -52,7 +52,7 @@ static struct buffer join(struct made_logs *made, const char *before, const char
 /* Replaces every `old` by `new`. */
 static void replace(struct buffer *text, const char *old, const char *new)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     size_t length = strlen(old);
 
     for (size_t i = 0; i < text->length;) {
@@ -145,11 +145,11 @@ static struct buffer as_a_spreadsheet_saves_them(struct made_logs *made)
 static struct buffer wrap(struct made_logs *made, const char *before, const char *line_end, const char *after,
                           size_t piece)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     for (size_t i = 0; i < made->count; i++) {
         for (size_t l = 0; l < made->logs[i].count; l++) {
-            struct buffer line = {0};
+            struct buffer line = {};
             buffer_add_string(&line, made->logs[i].lines[l]);
             buffer_add_string(&line, line_end);
             for (size_t at = 0; at < line.length;) {
@@ -183,7 +183,7 @@ static struct buffer as_docker_keeps_them(struct made_logs *made)
 static struct buffer broken_at(struct made_logs *made, size_t width)
 {
     struct buffer lines = as_json_lines(made);
-    struct buffer out = {0};
+    struct buffer out = {};
     size_t column = 0;
 
     for (size_t i = 0; i < lines.length; i++) {
@@ -232,8 +232,8 @@ static void write_file(const char *name, struct text text)
 static int read_argument(const char *name, struct log_sources *sources, struct history *history,
                          struct error *error)
 {
-    *sources = (struct log_sources){0};
-    *history = (struct history){0};
+    *sources = (struct log_sources){};
+    *history = (struct history){};
 
     int code = log_sources_add(sources, PATH_OF("%s/%s", folder, name), error);
     if (code != 0) {
@@ -249,7 +249,7 @@ static void expect_good(const char *name, const char *form)
     struct history history;
     struct judgement judgement;
     struct error error = {.text = ""};
-    struct buffer line = {0};
+    struct buffer line = {};
 
     if (read_argument(name, &sources, &history, &error) != 0) {
         fail_msg("%s: %s", form, error.text);
@@ -271,9 +271,8 @@ static void expect_good(const char *name, const char *form)
     log_sources_free(&sources);
 }
 
-static void each_form_of_a_log_reads_the_same(void **state)
+static void each_form_of_a_log_reads_the_same(void **)
 {
-    (void)state;
     static const struct {
         const char *name;
         struct buffer (*save)(struct made_logs *);
@@ -313,7 +312,7 @@ static void put_unit(struct buffer *out, uint32_t unit, bool big_endian)
 
 static struct buffer to_utf16(struct text text, bool big_endian)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     put_unit(&out, 0xFEFF, big_endian);
     for (size_t i = 0; i < text.length;) {
@@ -332,9 +331,8 @@ static struct buffer to_utf16(struct text text, bool big_endian)
     return out;
 }
 
-static void utf16_and_gzip_are_read(void **state)
+static void utf16_and_gzip_are_read(void **)
 {
-    (void)state;
     struct made_logs made;
 
     make_run(&made);
@@ -355,18 +353,17 @@ static void utf16_and_gzip_are_read(void **state)
 }
 
 /* `docker logs -t` puts a time before each piece of 16 KiB. */
-static void a_line_in_pieces_of_16_kib_is_put_together(void **state)
+static void a_line_in_pieces_of_16_kib_is_put_together(void **)
 {
-    (void)state;
     enum { PIECE = 16384, PADDING = 40000 };
     static const char time[] = "2026-01-01T00:00:00.123456789Z ";
     struct made_logs made;
-    struct buffer text = {0};
+    struct buffer text = {};
 
     make_run(&made);
     for (size_t i = 0; i < made.count; i++) {
         for (size_t l = 0; l < made.logs[i].count; l++) {
-            struct buffer line = {0};
+            struct buffer line = {};
             buffer_add_string(&line, made.logs[i].lines[l]);
             line.length--; /* removes the closing brace */
             buffer_add_string(&line, ",\"snapshot\":\"");
@@ -390,9 +387,8 @@ static void a_line_in_pieces_of_16_kib_is_put_together(void **state)
 
 /* ---- folders ---- */
 
-static void a_folder_with_special_characters_in_its_name_is_read(void **state)
+static void a_folder_with_special_characters_in_its_name_is_read(void **)
 {
-    (void)state;
     static const char *const names[] = {"Turma [A] é/node1.log", "Turma [A] é/node2.txt",
                                         "Turma [A] é/node3.jsonl"};
     struct made_logs made;
@@ -429,23 +425,22 @@ static void expect_refused(struct text text, const char *words)
     } else if (history.problem_count > 0) {
         message = history.problems[0].text;
     }
-    if (strstr(message, words) == NULL) {
+    if (strstr(message, words) == nullptr) {
         fail_msg("\"%s\" lacks \"%s\"", message, words);
     }
     history_free(&history);
     log_sources_free(&sources);
 }
 
-static void the_cause_of_a_refusal_is_named(void **state)
+static void the_cause_of_a_refusal_is_named(void **)
 {
-    (void)state;
     expect_refused(text_of("PK\x03\x04 and so on"), "it is a ZIP archive");
     expect_refused(text_of("\x1F\x8B\x08 and so on"), "the gzip file is damaged or truncated");
     expect_refused(text_of(""), "it is empty");
     expect_refused(text_of("{\"msg\":\"hello\"}\n"), "none has \"ts\", \"node\" and \"event\"");
     expect_refused(text_of("2026-01-01 hello\n"), "--lines REGEX");
 
-    struct buffer reversed = {0};
+    struct buffer reversed = {};
     for (int second = 9; second >= 0; second--) {
         buffer_add_format(&reversed,
                           "{\"ts\":\"2026-01-01T00:00:0%dZ\",\"node\":\"a\",\"event\":\"ready\"}\n", second);
@@ -454,7 +449,7 @@ static void the_cause_of_a_refusal_is_named(void **state)
     buffer_free(&reversed);
 
     size_t length = LOG_LINE_MAX + 2 * 1024 * 1024;
-    struct buffer line = {0};
+    struct buffer line = {};
     buffer_add_string(&line, "a line\n");
     memset(buffer_reserve(&line, length), 'x', length);
     line.length += length;
@@ -462,16 +457,14 @@ static void the_cause_of_a_refusal_is_named(void **state)
     buffer_free(&line);
 }
 
-static int make_folder(void **state)
+static int make_folder(void **)
 {
-    (void)state;
-    return mkdtemp(folder) == NULL;
+    return mkdtemp(folder) == nullptr;
 }
 
-static int remove_folder(void **state)
+static int remove_folder(void **)
 {
     struct error error;
-    (void)state;
     return directory_remove(folder, &error);
 }
 

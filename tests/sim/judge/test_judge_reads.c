@@ -6,9 +6,9 @@
 
 static const struct made_command set_a = {1, "node1", "x", "a", 0};
 static const struct made_command set_b = {2, "node2", "x", "b", 0};
-static const struct made_command get_1 = {3, "node1", "x", NULL, 0};
-static const struct made_command get_2 = {4, "node2", "x", NULL, 0};
-static const struct made_command get_3 = {9, "node2", "x", NULL, 0};
+static const struct made_command get_1 = {3, "node1", "x", nullptr, 0};
+static const struct made_command get_2 = {4, "node2", "x", nullptr, 0};
+static const struct made_command get_3 = {9, "node2", "x", nullptr, 0};
 
 static void begin(struct made_logs *made)
 {
@@ -26,7 +26,7 @@ static const struct verdict *verdict_of(struct made_logs *made)
 static void expect_evidence(struct made_logs *made, const char *kinds)
 {
     const struct verdict *verdict = &made->judgement.verdicts[GUARANTEE_LINEARIZABLE];
-    struct buffer got = {0};
+    struct buffer got = {};
 
     for (size_t i = 0; i < verdict->evidence_count; i++) {
         buffer_add_string(&got, i > 0 ? " " : "");
@@ -38,14 +38,13 @@ static void expect_evidence(struct made_logs *made, const char *kinds)
 
 /* ---- violations ---- */
 
-static void an_overwritten_value_is_stale(void **state)
+static void an_overwritten_value_is_stale(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
-    made_call(&made, "client1", &set_b, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
+    made_call(&made, "client1", &set_b, "ok", nullptr);
     made_call(&made, "client2", &get_1, "ok", "\"a\"");
     made_expect_violated(&made, GUARANTEE_LINEARIZABLE,
                          "client2 read x=\"a\" at node1, although client1's SET x=\"b\" had been answered "
@@ -61,13 +60,12 @@ static void an_overwritten_value_is_stale(void **state)
     made_end(&made);
 }
 
-static void the_initial_value_is_stale_after_a_write(void **state)
+static void the_initial_value_is_stale_after_a_write(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
     made_call(&made, "client2", &get_1, "ok", "null");
     made_expect_violated(
         &made, GUARANTEE_LINEARIZABLE,
@@ -76,48 +74,45 @@ static void the_initial_value_is_stale_after_a_write(void **state)
     made_end(&made);
 }
 
-static void a_read_must_not_be_older_than_an_earlier_read(void **state)
+static void a_read_must_not_be_older_than_an_earlier_read(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
     made_invoke(&made, "client1", &set_b); /* under way all the time */
     made_call(&made, "client2", &get_1, "ok", "\"b\"");
     made_call(&made, "client3", &get_2, "ok", "\"a\"");
-    made_complete(&made, "client1", &set_b, "ok", NULL);
+    made_complete(&made, "client1", &set_b, "ok", nullptr);
     made_expect_violated(
         &made, GUARANTEE_LINEARIZABLE,
         "client3 read x=\"a\" at node2, although client2's GET x, which read \"b\", had been answered");
     made_end(&made);
 }
 
-static void a_read_of_a_value_that_was_never_set_is_a_violation(void **state)
+static void a_read_of_a_value_that_was_never_set_is_a_violation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
     made_call(&made, "client2", &get_1, "ok", "\"b\"");
     made_expect_violated(&made, GUARANTEE_LINEARIZABLE,
                          "x=\"b\" at node1, a value that no client had set by then");
-    made_call(&made, "client1", &set_b, "ok", NULL); /* too late */
+    made_call(&made, "client1", &set_b, "ok", nullptr); /* too late */
     made_expect_violated(&made, GUARANTEE_LINEARIZABLE, "a value that no client had set by then");
     made_end(&made);
 }
 
-static void a_value_may_be_written_twice(void **state)
+static void a_value_may_be_written_twice(void **)
 {
-    (void)state;
     const struct made_command set_a_again = {5, "node1", "x", "a", 0};
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
-    made_call(&made, "client1", &set_b, "ok", NULL);
-    made_call(&made, "client1", &set_a_again, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
+    made_call(&made, "client1", &set_b, "ok", nullptr);
+    made_call(&made, "client1", &set_a_again, "ok", nullptr);
     made_call(&made, "client2", &get_1, "ok", "\"a\"");
     assert_int_equal(verdict_of(&made)->outcome, OUTCOME_HOLDS);
     made_call(&made, "client2", &get_2, "ok", "\"b\"");
@@ -126,45 +121,42 @@ static void a_value_may_be_written_twice(void **state)
 }
 
 /* Each read could have seen its value; only both together cannot. */
-static void the_search_finds_a_violation_that_no_single_read_shows(void **state)
+static void the_search_finds_a_violation_that_no_single_read_shows(void **)
 {
-    (void)state;
     const struct made_command set_a_again = {5, "node1", "x", "a", 0};
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a_again, "ok", NULL);
+    made_call(&made, "client1", &set_a_again, "ok", nullptr);
     made_invoke(&made, "client1", &set_a);
     made_invoke(&made, "client3", &set_b);
     made_call(&made, "client2", &get_1, "ok", "\"b\"");
-    made_complete(&made, "client1", &set_a, "ok", NULL);
+    made_complete(&made, "client1", &set_a, "ok", nullptr);
     made_call(&made, "client2", &get_2, "ok", "\"a\"");
     made_call(&made, "client2", &get_3, "ok", "\"b\"");
-    made_complete(&made, "client3", &set_b, "ok", NULL);
+    made_complete(&made, "client3", &set_b, "ok", nullptr);
     made_expect_violated(&made, GUARANTEE_LINEARIZABLE, "no order that real time allows explains this read");
     made_end(&made);
 }
 
-static void a_read_of_a_refused_value_is_a_violation(void **state)
+static void a_read_of_a_refused_value_is_a_violation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "error", NULL);
+    made_call(&made, "client1", &set_a, "error", nullptr);
     made_call(&made, "client2", &get_1, "ok", "\"a\"");
     made_expect_violated(&made, GUARANTEE_LINEARIZABLE, "although client1's SET of that value was refused");
     made_end(&made);
 }
 
 /* A program may have more commands than SET. No log shows the effect of APPEND. */
-static void an_unknown_command_may_have_set_any_value(void **state)
+static void an_unknown_command_may_have_set_any_value(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
     made_line(&made, "node1", "deliver",
               ",\"message_uuid\":\"of-its-own\",\"sender_id\":\"node1\",\"command_type\":\"APPEND\","
               "\"key\":\"x\"");
@@ -211,38 +203,35 @@ static void expect_of_removal(const char *at_node3, const char *read, enum outco
     made_end(&made);
 }
 
-static void a_removed_key_is_one_that_was_never_set(void **state)
+static void a_removed_key_is_one_that_was_never_set(void **)
 {
-    (void)state;
     expect_of_removal("12", "null", OUTCOME_HOLDS, OUTCOME_HOLDS);
     expect_of_removal("", "null", OUTCOME_HOLDS, OUTCOME_HOLDS);
     expect_of_removal("21", "\"a\"", OUTCOME_VIOLATED, OUTCOME_VIOLATED);
 }
 
 /* Another client may have set the key, and no replica's log excludes that. */
-static void without_logs_of_replicas_an_unexplained_value_is_unknown(void **state)
+static void without_logs_of_replicas_an_unexplained_value_is_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
     made_call(&made, "client2", &get_1, "ok", "\"b\"");
     made_expect(&made, GUARANTEE_LINEARIZABLE, OUTCOME_UNKNOWN);
     made_end(&made);
 }
 
-static void the_explanation_is_about_the_first_key_with_a_violation(void **state)
+static void the_explanation_is_about_the_first_key_with_a_violation(void **)
 {
-    (void)state;
     const struct made_command set_y = {6, "node1", "y", "1", 0};
-    const struct made_command get_y = {7, "node1", "y", NULL, 0};
-    const struct made_command get_z = {8, "node1", "z", NULL, 0};
+    const struct made_command get_y = {7, "node1", "y", nullptr, 0};
+    const struct made_command get_z = {8, "node1", "z", nullptr, 0};
     struct made_logs made;
 
     begin(&made);
-    made_call(&made, "client1", &set_a, "ok", NULL);
-    made_call(&made, "client1", &set_y, "ok", NULL);
+    made_call(&made, "client1", &set_a, "ok", nullptr);
+    made_call(&made, "client1", &set_y, "ok", nullptr);
     made_call(&made, "client1", &get_z, "ok", "null");
     made_call(&made, "client1", &get_y, "ok", "null");
     made_call(&made, "client1", &get_1, "ok", "null");
@@ -255,39 +244,37 @@ static void the_explanation_is_about_the_first_key_with_a_violation(void **state
 
 /* ---- correct histories ---- */
 
-static void a_concurrent_write_may_be_read_or_not(void **state)
+static void a_concurrent_write_may_be_read_or_not(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int sees = 0; sees < 2; sees++) {
         begin(&made);
-        made_call(&made, "client1", &set_a, "ok", NULL);
+        made_call(&made, "client1", &set_a, "ok", nullptr);
         made_invoke(&made, "client1", &set_b);
         made_call(&made, "client2", &get_1, "ok", sees ? "\"b\"" : "\"a\"");
-        made_complete(&made, "client1", &set_b, "ok", NULL);
+        made_complete(&made, "client1", &set_b, "ok", nullptr);
         assert_int_equal(verdict_of(&made)->outcome, OUTCOME_HOLDS);
         made_end(&made);
     }
 }
 
-static void an_unanswered_write_may_come_late_or_never(void **state)
+static void an_unanswered_write_may_come_late_or_never(void **)
 {
-    (void)state;
-    static const char *const statuses[] = {"unknown", "error", NULL};
+    static const char *const statuses[] = {"unknown", "error", nullptr};
     struct made_logs made;
 
     for (size_t i = 0; i < 3; i++) {
         for (int sees = 0; sees < 2; sees++) {
             begin(&made);
-            made_call(&made, "client1", &set_a, "ok", NULL);
+            made_call(&made, "client1", &set_a, "ok", nullptr);
             made_invoke(&made, "client1", &set_b);
-            if (statuses[i] != NULL) { /* else it never ends */
-                made_complete(&made, "client1", &set_b, statuses[i], NULL);
+            if (statuses[i] != nullptr) { /* else it never ends */
+                made_complete(&made, "client1", &set_b, statuses[i], nullptr);
             }
             made_call(&made, "client2", &get_1, "ok", "\"a\"");
             made_call(&made, "client2", &get_2, "ok", sees ? "\"b\"" : "\"a\"");
-            bool refused = statuses[i] != NULL && strcmp(statuses[i], "error") == 0;
+            bool refused = statuses[i] != nullptr && strcmp(statuses[i], "error") == 0;
             made_expect(&made, GUARANTEE_LINEARIZABLE, sees && refused ? OUTCOME_VIOLATED : OUTCOME_HOLDS);
             if (refused) { /* but a node delivered it all the same */
                 made_send(&made, "node2", &set_b);
@@ -299,9 +286,8 @@ static void an_unanswered_write_may_come_late_or_never(void **state)
     }
 }
 
-static void a_write_of_a_client_without_a_log_may_be_read(void **state)
+static void a_write_of_a_client_without_a_log_may_be_read(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -312,14 +298,13 @@ static void a_write_of_a_client_without_a_log_may_be_read(void **state)
     made_end(&made);
 }
 
-static void numbered_replies_need_no_search(void **state)
+static void numbered_replies_need_no_search(void **)
 {
-    (void)state;
     const struct made_command numbered[] = {{1, "node1", "x", "a", 1},
                                             {2, "node2", "x", "a", 2},
                                             {3, "node1", "x", "b", 4},
-                                            {4, "node2", "x", NULL, 3},
-                                            {5, "node1", "x", NULL, 5}};
+                                            {4, "node2", "x", nullptr, 3},
+                                            {5, "node1", "x", nullptr, 5}};
     struct made_logs made;
 
     begin(&made);
@@ -327,7 +312,7 @@ static void numbered_replies_need_no_search(void **state)
         made_invoke(&made, STRING_OF("client%zu", i + 1), &numbered[i]);
     }
     for (size_t i = 0; i < 4; i++) {
-        const char *read = numbered[i].value == NULL ? "\"a\"" : NULL;
+        const char *read = numbered[i].value == nullptr ? "\"a\"" : nullptr;
         made_complete(&made, STRING_OF("client%zu", i + 1), &numbered[i], "ok", read);
     }
     made_call(&made, "client1", &numbered[4], "ok", "\"b\"");

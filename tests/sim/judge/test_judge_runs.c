@@ -17,7 +17,7 @@ static void expect_problem(struct made_logs *made, const char *words)
 {
     made_judge(made);
     for (size_t i = 0; i < made->history.problem_count; i++) {
-        if (strstr(made->history.problems[i].text, words) != NULL) {
+        if (strstr(made->history.problems[i].text, words) != nullptr) {
             return;
         }
     }
@@ -44,7 +44,7 @@ static void deliver(struct made_logs *made, struct made_command command, int64_t
 
 static size_t count_runs(struct made_logs *made)
 {
-    struct history_runs runs = {0};
+    struct history_runs runs = {};
 
     made_judge(made);
     history_find_runs(&made->history, made->count, &runs);
@@ -62,9 +62,8 @@ static size_t count_runs(struct made_logs *made)
     return count;
 }
 
-static void a_run_begins_where_all_were_down_and_numbers_begin_again(void **state)
+static void a_run_begins_where_all_were_down_and_numbers_begin_again(void **)
 {
-    (void)state;
     struct made_logs made;
 
     for (int continues = 0; continues < 2; continues++) {
@@ -80,9 +79,8 @@ static void a_run_begins_where_all_were_down_and_numbers_begin_again(void **stat
     }
 }
 
-static void a_restart_after_a_kill_begins_no_run(void **state)
+static void a_restart_after_a_kill_begins_no_run(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte4");
@@ -96,9 +94,8 @@ static void a_restart_after_a_kill_begins_no_run(void **state)
 }
 
 /* A member gives up because the others start slowly, and is started again. */
-static void a_incarnation_without_commands_is_no_run(void **state)
+static void a_incarnation_without_commands_is_no_run(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte4");
@@ -111,9 +108,8 @@ static void a_incarnation_without_commands_is_no_run(void **state)
 }
 
 /* A broker starts first, stores nothing, and logs nothing more. */
-static void an_idle_process_does_not_split_a_run(void **state)
+static void an_idle_process_does_not_split_a_run(void **)
 {
-    (void)state;
     struct made_command next = commands[1];
     struct made_logs made;
 
@@ -138,9 +134,8 @@ static void an_idle_process_does_not_split_a_run(void **state)
     }
 }
 
-static void a_process_that_knows_an_earlier_command_belongs_to_its_run(void **state)
+static void a_process_that_knows_an_earlier_command_belongs_to_its_run(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -155,11 +150,10 @@ static void a_process_that_knows_an_earlier_command_belongs_to_its_run(void **st
 
 /* The second run's stores begin empty: nothing that was set in the first can be read. But a client that asks
  * while all nodes are down sees one system, which has lost its data. */
-static void a_clients_log_may_hold_several_runs_too(void **state)
+static void a_clients_log_may_hold_several_runs_too(void **)
 {
-    (void)state;
-    const struct made_command get = {3, "node1", "x", NULL, 0};
-    const struct made_command refused = {4, "node1", "x", NULL, 0};
+    const struct made_command get = {3, "node1", "x", nullptr, 0};
+    const struct made_command refused = {4, "node1", "x", nullptr, 0};
     struct made_logs made;
 
     for (int asks = 0; asks < 2; asks++) {
@@ -169,7 +163,7 @@ static void a_clients_log_may_hold_several_runs_too(void **state)
         made_stop_all(&made);
         if (asks) {
             made_wait_ms(&made, 1000);
-            made_call(&made, "client1", &refused, "error", NULL);
+            made_call(&made, "client1", &refused, "error", nullptr);
         }
         start_again(&made);
         made_call(&made, "client1", &get, "ok", "null");
@@ -182,9 +176,8 @@ static void a_clients_log_may_hold_several_runs_too(void **state)
 
 /* ---- names ---- */
 
-static void two_nodes_with_one_name_are_reported(void **state)
+static void two_nodes_with_one_name_are_reported(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte1");
@@ -199,9 +192,8 @@ static void two_nodes_with_one_name_are_reported(void **state)
 
 /* ---- times ---- */
 
-static void a_late_node_does_not_owe_earlier_commands(void **state)
+static void a_late_node_does_not_owe_earlier_commands(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_begin(&made);
@@ -218,9 +210,8 @@ static void a_late_node_does_not_owe_earlier_commands(void **state)
 }
 
 /* node3's clock is an hour behind, so the commands that it missed seem to be sent after its end. */
-static void a_wrong_clock_hides_no_loss(void **state)
+static void a_wrong_clock_hides_no_loss(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte1");
@@ -242,13 +233,12 @@ static void a_wrong_clock_hides_no_loss(void **state)
 
 /* ---- causes ---- */
 
-static void the_explanation_names_a_cause_only_if_a_line_proves_it(void **state)
+static void the_explanation_names_a_cause_only_if_a_line_proves_it(void **)
 {
-    (void)state;
     static const struct {
-        const char *event; /* of node3, about the command that it lacks; NULL for none */
+        const char *event; /* of node3, about the command that it lacks; nullptr for none */
         const char *words;
-    } causes[] = {{NULL, "which node1 sent; the logs do not show the cause"},
+    } causes[] = {{nullptr, "which node1 sent; the logs do not show the cause"},
                   {"receive", ": the command arrived there, and was not applied"}};
     struct made_logs made;
 
@@ -257,7 +247,7 @@ static void the_explanation_names_a_cause_only_if_a_line_proves_it(void **state)
         made_send(&made, "node1", &commands[0]);
         made_deliver(&made, "node1", &commands[0]);
         made_deliver(&made, "node2", &commands[0]);
-        if (causes[i].event != NULL) {
+        if (causes[i].event != nullptr) {
             made_line(&made, "node3", causes[i].event,
                       ",\"message_uuid\":\"00000000-0000-4000-8000-000000000001\",\"sender_id\":\"node1\","
                       "\"command_type\":\"SET\",\"key\":\"x\",\"value\":\"1\"");

@@ -34,7 +34,7 @@ struct run {
     struct sim_log *logs; /* first those of the three nodes */
     size_t count;
     bool digests_ids;
-    const struct decoration *decorations; /* one for each node; or NULL */
+    const struct decoration *decorations; /* one for each node; or nullptr */
 };
 
 static size_t draw(struct run *run, size_t limit)
@@ -46,7 +46,7 @@ static char *find_uuid(char *line)
 {
     char *field = strstr(line, "\"message_uuid\":\"");
 
-    return field != NULL ? field + strlen("\"message_uuid\":\"") : NULL;
+    return field != nullptr ? field + strlen("\"message_uuid\":\"") : nullptr;
 }
 
 /* Scripted UUIDs differ only in their last digits. Copies these to the start. */
@@ -55,7 +55,7 @@ static void vary_uuids(struct run *run)
     for (struct sim_log *log = run->logs; log < run->logs + run->count; log++) {
         for (size_t i = 0; i < log->count; i++) {
             char *uuid = find_uuid(log->lines[i]);
-            if (uuid != NULL) {
+            if (uuid != nullptr) {
                 memcpy(uuid, uuid + UUID_LENGTH - LOG_SHORT_ID_LENGTH, LOG_SHORT_ID_LENGTH);
             }
         }
@@ -141,7 +141,7 @@ static void break_guarantee(struct run *run)
 /* Selects the lines that are deleted or cut before they reach the file. */
 struct damage {
     uint64_t deletion_seed; /* deletes one line in eight; 0 for none */
-    const char *filter;     /* keeps only the lines with this text; or NULL */
+    const char *filter;     /* keeps only the lines with this text; or nullptr */
     size_t skipped;         /* deletes this many lines at the start of each log */
     size_t log, line;       /* the line that is cut, or with ALL_LOGS all lines */
     size_t width;           /* the columns that remain of it; 0 for all */
@@ -159,7 +159,8 @@ static bool is_deleted(const struct damage *damage, const struct run *run, size_
 {
     bool is_drawn =
         damage->deletion_seed != 0 && random_mix(damage->deletion_seed, log << 16 | line) % 8 == 0;
-    bool is_filtered = damage->filter != NULL && strstr(run->logs[log].lines[line], damage->filter) == NULL;
+    bool is_filtered =
+        damage->filter != nullptr && strstr(run->logs[log].lines[line], damage->filter) == nullptr;
 
     return log < MADE_NODES && (is_drawn || is_filtered || line < damage->skipped);
 }
@@ -182,7 +183,7 @@ static void write_line(FILE *file, const char *line, struct decoration decoratio
 static void save(const struct run *run, const struct damage *damage, bool as_screens)
 {
     FILE *file = fopen(PATH_OF("%s/run.log", folder), "we");
-    struct buffer line = {0};
+    struct buffer line = {};
 
     for (size_t turn = 0; turn < run->count; turn++) {
         size_t log = (turn + run->seed / 4) % run->count;
@@ -190,7 +191,7 @@ static void save(const struct run *run, const struct damage *damage, bool as_scr
         bool is_screen = as_screens && log < MADE_NODES;
         for (size_t i = 0; i < run->logs[log].count; i++) {
             const char *json = run->logs[log].lines[i];
-            if (strstr(json, "\"event\":\"start\"") != NULL) {
+            if (strstr(json, "\"event\":\"start\"") != nullptr) {
                 screen = (struct log_screen){.digests_ids = run->digests_ids};
             }
             buffer_clear(&line);
@@ -201,7 +202,7 @@ static void save(const struct run *run, const struct damage *damage, bool as_scr
             if (is_screen && is_cut) {
                 line.length = MIN(line.length, damage->width);
             }
-            if (is_screen && run->decorations != NULL) {
+            if (is_screen && run->decorations != nullptr) {
                 write_line(file, buffer_string(&line), run->decorations[log]);
                 write_line(file, "A sentence for the user.", run->decorations[log]);
             } else if (!is_deleted(damage, run, log, i)) {
@@ -222,7 +223,7 @@ static struct verdicts judge_history(const struct history *history)
 {
     static const char signs[] = {[OUTCOME_HOLDS] = '+', [OUTCOME_VIOLATED] = 'x', [OUTCOME_UNKNOWN] = '?'};
     struct judgement judgement;
-    struct verdicts verdicts = {0};
+    struct verdicts verdicts = {};
 
     judge(history, &judgement);
     for (enum guarantee g = 0; g < GUARANTEE_EXCLUSION; g++) {
@@ -244,8 +245,8 @@ static void read_saved(struct log_sources *sources, struct history *history)
 
 static struct verdicts judge_saved(const struct run *run, struct damage damage, bool as_screens)
 {
-    struct log_sources sources = {0};
-    struct history history = {0};
+    struct log_sources sources = {};
+    struct history history = {};
 
     save(run, &damage, as_screens);
     read_saved(&sources, &history);
@@ -258,7 +259,7 @@ static struct verdicts judge_saved(const struct run *run, struct damage damage, 
 static bool are_opposite(const struct verdicts *one, const struct verdicts *other)
 {
     for (size_t g = 0; g < GUARANTEE_EXCLUSION; g++) {
-        bool are_decided = strchr("+x", one->signs[g]) != NULL && strchr("+x", other->signs[g]) != NULL;
+        bool are_decided = strchr("+x", one->signs[g]) != nullptr && strchr("+x", other->signs[g]) != nullptr;
         if (are_decided && one->signs[g] != other->signs[g]) {
             return true;
         }
@@ -290,22 +291,21 @@ static void expect_not_opposite(const struct run *run, struct damage damage, con
 
 /* ---- the tests ---- */
 
-static void whole_screens_get_the_verdicts_of_the_json_logs(void **state)
+static void whole_screens_get_the_verdicts_of_the_json_logs(void **)
 {
-    (void)state;
     unsigned broken = 0;
 
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct run run;
         run_begin(&run, seed);
         break_guarantee(&run);
-        broken += strchr(expect_equal(&run, (struct damage){0}, "whole").signs, 'x') != NULL;
+        broken += strchr(expect_equal(&run, (struct damage){}, "whole").signs, 'x') != nullptr;
         run_end(&run);
     }
     assert_in_range(broken, SEEDS / 2, SEEDS - 1);
 }
 
-static void prefixes_and_padding_change_no_verdict(void **state)
+static void prefixes_and_padding_change_no_verdict(void **)
 {
     static const char *const prefixes[] = {"",
                                            "> ",
@@ -318,7 +318,6 @@ static void prefixes_and_padding_change_no_verdict(void **state)
                                            "14:10:01.123 kv4 stdout ",
                                            "run.log:12:",
                                            "{ana}\t"};
-    (void)state;
 
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct run run;
@@ -332,7 +331,7 @@ static void prefixes_and_padding_change_no_verdict(void **state)
             decorations[i].has_no_break_spaces = draw(&run, 3) == 0;
         }
         run.decorations = decorations;
-        expect_equal(&run, (struct damage){0}, "decorated");
+        expect_equal(&run, (struct damage){}, "decorated");
         run_end(&run);
     }
 }
@@ -343,7 +342,7 @@ static void append_run(struct run *first, struct run *second)
     for (size_t i = 0; i < second->count; i++) {
         for (size_t line = 0; line < second->logs[i].count; line++) {
             char *uuid = find_uuid(second->logs[i].lines[line]);
-            if (uuid != NULL) {
+            if (uuid != nullptr) {
                 uuid[1] = uuid[1] == 'f' ? 'e' : 'f';
             }
         }
@@ -354,12 +353,12 @@ static void append_run(struct run *first, struct run *second)
 
 static void expect_runs(const struct run *joined, bool as_screens, const struct verdicts expected[2])
 {
-    struct log_sources sources = {0};
-    struct history history = {0};
-    struct history_runs runs = {0};
+    struct log_sources sources = {};
+    struct history history = {};
+    struct history_runs runs = {};
     struct error error;
 
-    save(joined, &(struct damage){0}, as_screens);
+    save(joined, &(struct damage){}, as_screens);
     read_saved(&sources, &history);
     assert_int_equal(log_sources_find_runs(&sources, &history, &runs, &error), 0);
     assert_int_equal(runs.count, 2);
@@ -377,16 +376,15 @@ static void expect_runs(const struct run *joined, bool as_screens, const struct 
     log_sources_free(&sources);
 }
 
-static void two_runs_that_are_saved_container_by_container_keep_their_verdicts(void **state)
+static void two_runs_that_are_saved_container_by_container_keep_their_verdicts(void **)
 {
-    (void)state;
     for (uint64_t seed = 1; seed < SEEDS; seed += 2) { /* the lab's kills mark the even seeds as one run */
         struct run runs[2];
         struct verdicts alone[2];
         for (size_t i = 0; i < COUNT_OF(runs); i++) {
             run_begin(&runs[i], seed + i * SEEDS);
             break_guarantee(&runs[i]);
-            alone[i] = judge_saved(&runs[i], (struct damage){0}, false);
+            alone[i] = judge_saved(&runs[i], (struct damage){}, false);
         }
         append_run(&runs[0], &runs[1]);
         expect_runs(&runs[0], false, alone);
@@ -396,9 +394,8 @@ static void two_runs_that_are_saved_container_by_container_keep_their_verdicts(v
     }
 }
 
-static void a_line_means_the_same_without_the_lines_before_it(void **state)
+static void a_line_means_the_same_without_the_lines_before_it(void **)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct run run;
         run_begin(&run, seed);
@@ -418,9 +415,8 @@ static void a_line_means_the_same_without_the_lines_before_it(void **state)
     }
 }
 
-static void lines_that_are_cut_never_get_the_opposite_verdict(void **state)
+static void lines_that_are_cut_never_get_the_opposite_verdict(void **)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct run run;
         run_begin(&run, seed);
@@ -439,9 +435,8 @@ static void lines_that_are_cut_never_get_the_opposite_verdict(void **state)
     }
 }
 
-static void a_cut_number_of_a_copy_is_not_a_gap(void **state)
+static void a_cut_number_of_a_copy_is_not_a_gap(void **)
 {
-    (void)state;
     struct run run;
 
     run_begin(&run, 0);
@@ -452,38 +447,36 @@ static void a_cut_number_of_a_copy_is_not_a_gap(void **state)
     run_end(&run);
 }
 
-static void two_commands_with_one_short_id_get_no_verdict(void **state)
+static void two_commands_with_one_short_id_get_no_verdict(void **)
 {
-    (void)state;
     struct run run;
 
     run_begin(&run, 0);
     run.digests_ids = false; /* all scripted UUIDs begin alike */
-    assert_string_equal(judge_saved(&run, (struct damage){0}, false).signs, "+++++++++");
-    assert_string_equal(judge_saved(&run, (struct damage){0}, true).signs, "?????????");
+    assert_string_equal(judge_saved(&run, (struct damage){}, false).signs, "+++++++++");
+    assert_string_equal(judge_saved(&run, (struct damage){}, true).signs, "?????????");
     run.count = MADE_NODES; /* without the client's log and the sends, no line has a whole UUID */
     assert_null(strpbrk(judge_saved(&run, (struct damage){.filter = "\"deliver\""}, true).signs, "+x"));
     run_end(&run);
 }
 
-static void an_omitted_epoch_never_hides_an_older_one(void **state)
+static void an_omitted_epoch_never_hides_an_older_one(void **)
 {
-    (void)state;
     struct run run;
 
     run_begin(&run, 0);
     char **line = &run.logs[1].lines[log_find_line(&run.logs[1], "deliver", RUN_RETURN)];
     log_replace_in_line(line, "\"epoch\":2", "\"epoch\":1");
-    assert_int_equal(judge_saved(&run, (struct damage){0}, false).signs[GUARANTEE_GAP_FREE], 'x');
-    assert_int_equal(judge_saved(&run, (struct damage){0}, true).signs[GUARANTEE_GAP_FREE], '?');
+    assert_int_equal(judge_saved(&run, (struct damage){}, false).signs[GUARANTEE_GAP_FREE], 'x');
+    assert_int_equal(judge_saved(&run, (struct damage){}, true).signs[GUARANTEE_GAP_FREE], '?');
     log_replace_in_line(line, "\"epoch\":1", "\"epoch\":3");
-    assert_int_equal(expect_equal(&run, (struct damage){0}, "epoch 3").signs[GUARANTEE_GAP_FREE], 'x');
+    assert_int_equal(expect_equal(&run, (struct damage){}, "epoch 3").signs[GUARANTEE_GAP_FREE], 'x');
     run_end(&run);
 }
 
 static enum log_line_kind read_alone(const char *line)
 {
-    struct log_line_reader reader = {0};
+    struct log_line_reader reader = {};
     struct log_record record;
     enum log_line_kind kind = log_line_read(&reader, text_of(line), &record);
 
@@ -492,7 +485,7 @@ static enum log_line_kind read_alone(const char *line)
 }
 
 /* A student's program prints such lines between its JSON lines. They must not add a node named INFO. */
-static void a_sentence_of_another_program_is_not_a_screens_line(void **state)
+static void a_sentence_of_another_program_is_not_a_screens_line(void **)
 {
     static const char *const sentences[] = {
         "10:00:04.124 INFO received message id:9e3779b9-7f4a-4c15-b39c-c0605cedc834",
@@ -501,7 +494,6 @@ static void a_sentence_of_another_program_is_not_a_screens_line(void **state)
         "10:00:04.124 INFO deliver message id:9e3779b9",
         "2026-12-01T10:00:04.124-03:00 INFO started role=leader",
     };
-    (void)state;
 
     for (size_t i = 0; i < COUNT_OF(sentences); i++) {
         assert_int_equal(read_alone(sentences[i]), LOG_LINE_FOREIGN);
@@ -511,18 +503,16 @@ static void a_sentence_of_another_program_is_not_a_screens_line(void **state)
     assert_int_equal(read_alone("2026-12-01T10:00:04.124-03:00 ana start role=leader"), LOG_LINE_RECORD);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     setenv("TZ", "BRT3", 1);
     tzset();
-    return mkdtemp(folder) == NULL;
+    return mkdtemp(folder) == nullptr;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
     struct error error;
-    (void)state;
     return directory_remove(folder, &error);
 }
 

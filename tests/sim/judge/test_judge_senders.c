@@ -7,7 +7,7 @@ static const char *const learners[] = {"learner-1", "learner-2"};
 
 static const struct made_command set_a = {1, "client1", "x", "a", 1};
 static const struct made_command set_b = {2, "client1", "y", "b", 2};
-static const struct made_command get_a = {3, "client2", "x", NULL, 0};
+static const struct made_command get_a = {3, "client2", "x", nullptr, 0};
 static const struct made_command set_c = {4, "client2", "z", "c", 3};
 
 static void begin(struct made_logs *made)
@@ -41,12 +41,11 @@ static void set(struct made_logs *made, const struct made_command *command)
     made_invoke(made, command->sender, command);
     made_send(made, "proposer-1", command);
     deliver(made, command);
-    made_complete(made, command->sender, command, "ok", NULL);
+    made_complete(made, command->sender, command, "ok", nullptr);
 }
 
-static void senders_and_deliverers_may_be_different_processes(void **state)
+static void senders_and_deliverers_may_be_different_processes(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -63,9 +62,8 @@ static void senders_and_deliverers_may_be_different_processes(void **state)
     made_end(&made);
 }
 
-static void a_clients_order_is_that_of_its_invocations(void **state)
+static void a_clients_order_is_that_of_its_invocations(void **)
 {
-    (void)state;
     struct made_logs made;
     struct made_command late = set_a;
     struct made_command early = set_b;
@@ -83,9 +81,8 @@ static void a_clients_order_is_that_of_its_invocations(void **state)
     made_end(&made);
 }
 
-static void a_read_causally_precedes_the_clients_next_write(void **state)
+static void a_read_causally_precedes_the_clients_next_write(void **)
 {
-    (void)state;
     struct made_logs made;
     struct made_command cause = set_a;
     struct made_command effect = set_c;
@@ -106,9 +103,8 @@ static void a_read_causally_precedes_the_clients_next_write(void **state)
 }
 
 /* Two commands set that value: the read may have seen either. */
-static void a_value_of_several_commands_identifies_none(void **state)
+static void a_value_of_several_commands_identifies_none(void **)
 {
-    (void)state;
     struct made_logs made;
     struct made_command cause = set_a;
     struct made_command again = {9, "client1", "x", "a", 3};
@@ -130,9 +126,8 @@ static void a_value_of_several_commands_identifies_none(void **state)
 }
 
 /* A request may be lost as long as it was not acknowledged. */
-static void an_unanswered_request_is_not_owed(void **state)
+static void an_unanswered_request_is_not_owed(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -140,21 +135,20 @@ static void an_unanswered_request_is_not_owed(void **state)
     made_invoke(&made, "client1", &set_b);
     made_send(&made, "proposer-1", &set_b);
     made_lab(&made, "kill", "proposer-1");
-    made_complete(&made, "client1", &set_b, "unknown", NULL);
+    made_complete(&made, "client1", &set_b, "unknown", nullptr);
     stop(&made);
     made_expect(&made, GUARANTEE_DELIVERY, OUTCOME_HOLDS);
     made_end(&made);
 }
 
-static void an_acknowledged_or_delivered_command_is_owed_to_every_learner(void **state)
+static void an_acknowledged_or_delivered_command_is_owed_to_every_learner(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
     made_invoke(&made, "client1", &set_a);
     made_deliver(&made, "learner-1", &set_a);
-    made_complete(&made, "client1", &set_a, "ok", NULL);
+    made_complete(&made, "client1", &set_a, "ok", nullptr);
     stop(&made);
     made_expect_violated(&made, GUARANTEE_DELIVERY, "learner-2 never delivered SET x=\"a\"");
     made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_VIOLATED);
@@ -168,9 +162,8 @@ static void an_acknowledged_or_delivered_command_is_owed_to_every_learner(void *
     made_end(&made);
 }
 
-static void a_command_that_no_client_invoked_is_a_creation(void **state)
+static void a_command_that_no_client_invoked_is_a_creation(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -183,9 +176,8 @@ static void a_command_that_no_client_invoked_is_a_creation(void **state)
     made_end(&made);
 }
 
-static void a_command_that_is_both_unsent_and_altered_counts_once(void **state)
+static void a_command_that_is_both_unsent_and_altered_counts_once(void **)
 {
-    (void)state;
     struct made_logs made;
     struct made_command altered = set_b;
 
@@ -200,9 +192,8 @@ static void a_command_that_is_both_unsent_and_altered_counts_once(void **state)
 }
 
 /* A proposer that repeats another proposer's command does not become its sender. */
-static void a_command_that_two_proposers_send_keeps_its_client_as_sender(void **state)
+static void a_command_that_two_proposers_send_keeps_its_client_as_sender(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -212,7 +203,7 @@ static void a_command_that_two_proposers_send_keeps_its_client_as_sender(void **
     made_lab(&made, "kill", "proposer-1");
     made_send(&made, "proposer-2", &set_a);
     deliver(&made, &set_a);
-    made_complete(&made, "client1", &set_a, "ok", NULL);
+    made_complete(&made, "client1", &set_a, "ok", nullptr);
     set(&made, &set_b);
     stop(&made);
     for (enum guarantee g = 0; g < GUARANTEE_LINEARIZABLE; g++) {
@@ -222,9 +213,8 @@ static void a_command_that_two_proposers_send_keeps_its_client_as_sender(void **
 }
 
 /* A learner that starts again has its state up to a number, and delivers from there. */
-static void a_restarted_learner_owes_only_commands_after_its_state(void **state)
+static void a_restarted_learner_owes_only_commands_after_its_state(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -233,7 +223,7 @@ static void a_restarted_learner_owes_only_commands_after_its_state(void **state)
     made_lab(&made, "kill", "learner-2");
     made_invoke(&made, "client2", &set_c);
     made_deliver(&made, "learner-1", &set_c);
-    made_complete(&made, "client2", &set_c, "ok", NULL);
+    made_complete(&made, "client2", &set_c, "ok", nullptr);
     made_wait_ms(&made, 1000);
     made_start(&made, "learner-2", "paxos", "learner");
     made_install(&made, "learner-2", 1, "disk");

@@ -14,9 +14,8 @@ static void begin(struct made_logs *made)
     made_start(made, "node2", "parte4", "follower");
 }
 
-static void a_command_must_not_have_two_numbers(void **state)
+static void a_command_must_not_have_two_numbers(void **)
 {
-    (void)state;
     const struct made_command a2 = {1, "node1", "x", "a", 2};
     const struct made_command b1 = {2, "node1", "y", "b", 1};
     struct made_logs made;
@@ -30,9 +29,8 @@ static void a_command_must_not_have_two_numbers(void **state)
     made_end(&made);
 }
 
-static void a_number_must_not_have_two_commands(void **state)
+static void a_number_must_not_have_two_commands(void **)
 {
-    (void)state;
     const struct made_command c2 = {3, "node1", "z", "c", 2};
     struct made_logs made;
 
@@ -46,15 +44,14 @@ static void a_number_must_not_have_two_commands(void **state)
     made_end(&made);
 }
 
-static void a_number_in_a_clients_answer_counts(void **state)
+static void a_number_in_a_clients_answer_counts(void **)
 {
-    (void)state;
     const struct made_command b1 = {2, "node1", "y", "b", 1};
     struct made_logs made;
 
     begin(&made);
     made_invoke(&made, "client1", &b2);
-    made_complete(&made, "client1", &b2, "ok", NULL);
+    made_complete(&made, "client1", &b2, "ok", nullptr);
     made_deliver(&made, "node1", &b1);
     made_deliver(&made, "node2", &b1);
     made_expect_violated(&made, GUARANTEE_GAP_FREE, "was ordered twice");
@@ -62,9 +59,8 @@ static void a_number_in_a_clients_answer_counts(void **state)
 }
 
 /* The sequencer gave out number 2 and was killed before any node received it, so the number is free. */
-static void a_number_that_no_node_received_may_be_used_again(void **state)
+static void a_number_that_no_node_received_may_be_used_again(void **)
 {
-    (void)state;
     const struct made_command c2 = {3, "node1", "z", "c", 2};
     const struct made_command b3 = {2, "node1", "y", "b", 3};
     struct made_logs made;
@@ -87,9 +83,8 @@ static void a_number_that_no_node_received_may_be_used_again(void **state)
     made_end(&made);
 }
 
-static void an_older_epoch_must_not_follow_a_newer_one(void **state)
+static void an_older_epoch_must_not_follow_a_newer_one(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -107,9 +102,8 @@ static void an_older_epoch_must_not_follow_a_newer_one(void **state)
     made_end(&made);
 }
 
-static void the_first_number_is_the_lowest_in_any_log(void **state)
+static void the_first_number_is_the_lowest_in_any_log(void **)
 {
-    (void)state;
     const struct made_command a501 = {1, "node1", "x", "a", 501};
     const struct made_command b502 = {2, "node1", "y", "b", 502};
     struct made_logs made;
@@ -132,9 +126,8 @@ static void the_first_number_is_the_lowest_in_any_log(void **state)
     }
 }
 
-static void a_delivery_among_numbered_ones_must_have_a_number(void **state)
+static void a_delivery_among_numbered_ones_must_have_a_number(void **)
 {
-    (void)state;
     const struct made_command b = {2, "node1", "y", "b", 0};
     struct made_logs made;
 
@@ -145,9 +138,8 @@ static void a_delivery_among_numbered_ones_must_have_a_number(void **state)
     made_end(&made);
 }
 
-static void two_commands_that_look_the_same_are_told_apart(void **state)
+static void two_commands_that_look_the_same_are_told_apart(void **)
 {
-    (void)state;
     const struct made_command rebuilt = {2, "node1", "x", "a", 1};
     struct made_logs made;
 

@@ -17,12 +17,12 @@ static void log_write(struct made_logs *made, unsigned node, const char *event, 
               number, type, number, rest);
 }
 
-/* `stored` is JSON, or NULL for a line without that field. */
+/* `stored` is JSON, or nullptr for a line without that field. */
 static void deliver(struct made_logs *made, unsigned node, const char *type, int number, const char *stored)
 {
     log_write(made, node, "deliver", type, number,
               STRING_OF(",\"ordem_local\":%u%s%s", ++made->ordem_local[node],
-                        stored != NULL ? ",\"stored\":" : "", stored != NULL ? stored : ""));
+                        stored != nullptr ? ",\"stored\":" : "", stored != nullptr ? stored : ""));
 }
 
 static void send_writes(struct made_logs *made, const char *type, int count)
@@ -56,9 +56,8 @@ static void expect_difference(const char *type, const char *const orders[MADE_NO
     made_end(&made);
 }
 
-static void a_difference_gets_the_cause_that_matters_to_the_command(void **state)
+static void a_difference_gets_the_cause_that_matters_to_the_command(void **)
 {
-    (void)state;
     expect_difference("INCR", LIST_OF("123", "32", "123"),
                       "as \"3\" at node1 and as \"2\" at node2; node2 never");
     expect_difference("INCR", LIST_OF("123", "23", "123"), "node2 never delivered INCR n=\"1\"");
@@ -67,12 +66,11 @@ static void a_difference_gets_the_cause_that_matters_to_the_command(void **state
                       "APPEND n=\"1\" and APPEND n=\"2\" in opposite orders");
 }
 
-static void counters_converge_exactly_if_their_counts_are_equal(void **state)
+static void counters_converge_exactly_if_their_counts_are_equal(void **)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 200; seed++) {
         struct random random = {seed};
-        char orders[MADE_NODES][8] = {0};
+        char orders[MADE_NODES][8] = {};
         struct made_logs made;
 
         for (unsigned node = 0; node < MADE_NODES; node++) {
@@ -88,9 +86,8 @@ static void counters_converge_exactly_if_their_counts_are_equal(void **state)
     }
 }
 
-static void a_running_replica_that_lacks_an_older_incr_is_only_behind(void **state)
+static void a_running_replica_that_lacks_an_older_incr_is_only_behind(void **)
 {
-    (void)state;
     struct made_logs made;
 
     play(&made, "INCR", LIST_OF("123", "23", "123"));
@@ -99,15 +96,14 @@ static void a_running_replica_that_lacks_an_older_incr_is_only_behind(void **sta
     made_end(&made);
 }
 
-static void a_set_that_stores_another_value_is_a_difference(void **state)
+static void a_set_that_stores_another_value_is_a_difference(void **)
 {
-    (void)state;
-    for (const char *const *stored = LIST_OF("null", "\"0\""); *stored != NULL; stored++) {
+    for (const char *const *stored = LIST_OF("null", "\"0\""); *stored != nullptr; stored++) {
         struct made_logs made;
 
         send_writes(&made, "SET", 1);
         for (unsigned node = 0; node < MADE_NODES; node++) {
-            deliver(&made, node, "SET", 1, node == 1 ? *stored : NULL);
+            deliver(&made, node, "SET", 1, node == 1 ? *stored : nullptr);
         }
         made_stop_all(&made);
         made_expect_violated(&made, GUARANTEE_CONVERGENCE, "in the same order, but stored different values");
@@ -115,13 +111,12 @@ static void a_set_that_stores_another_value_is_a_difference(void **state)
     }
 }
 
-static void one_delivery_without_stored_leaves_convergence_unknown(void **state)
+static void one_delivery_without_stored_leaves_convergence_unknown(void **)
 {
-    (void)state;
     struct made_logs made;
 
     play(&made, "INCR", LIST_OF("123", "12", "123"));
-    deliver(&made, 1, "INCR", 3, NULL);
+    deliver(&made, 1, "INCR", 3, nullptr);
     made_stop_all(&made);
     made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_UNKNOWN);
     assert_non_null(
@@ -129,9 +124,8 @@ static void one_delivery_without_stored_leaves_convergence_unknown(void **state)
     made_end(&made);
 }
 
-static void a_copy_has_the_value_that_its_source_stored(void **state)
+static void a_copy_has_the_value_that_its_source_stored(void **)
 {
-    (void)state;
     struct made_logs made;
 
     send_writes(&made, "INCR", 1);
@@ -145,9 +139,8 @@ static void a_copy_has_the_value_that_its_source_stored(void **state)
     made_end(&made);
 }
 
-static void reads_after_an_incr_get_advice_that_fits(void **state)
+static void reads_after_an_incr_get_advice_that_fits(void **)
 {
-    (void)state;
     struct made_logs made;
 
     play(&made, "INCR", LIST_OF("123", "123", "123"));
@@ -191,9 +184,8 @@ static enum outcome outcome_without_lab(struct made_logs *made)
     return made->judgement.verdicts[GUARANTEE_SAME_LEADER].outcome;
 }
 
-static void two_leaders_are_a_violation_unless_one_is_gone_or_steps_down(void **state)
+static void two_leaders_are_a_violation_unless_one_is_gone_or_steps_down(void **)
 {
-    (void)state;
     struct made_logs made;
 
     take_over(&made, false);

@@ -42,9 +42,8 @@ static void end_with(struct made_logs *made, enum outcome outcome, const char *w
     made_end(made);
 }
 
-static void a_write_is_lost_after_ten_seconds(void **state)
+static void a_write_is_lost_after_ten_seconds(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -59,9 +58,8 @@ static void a_write_is_lost_after_ten_seconds(void **state)
     end_with(&made, OUTCOME_UNKNOWN, "wait 10 s");
 }
 
-static void a_delivery_or_a_pause_restarts_the_wait(void **state)
+static void a_delivery_or_a_pause_restarts_the_wait(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -78,9 +76,8 @@ static void a_delivery_or_a_pause_restarts_the_wait(void **state)
     end_with(&made, OUTCOME_UNKNOWN, "wait 10 s");
 }
 
-static void a_late_or_unrecognized_send_is_not_a_loss(void **state)
+static void a_late_or_unrecognized_send_is_not_a_loss(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -95,9 +92,8 @@ static void a_late_or_unrecognized_send_is_not_a_loss(void **state)
     end_with(&made, OUTCOME_UNKNOWN, "no send line");
 }
 
-static void a_later_command_with_its_key_and_value_is_the_write(void **state)
+static void a_later_command_with_its_key_and_value_is_the_write(void **)
 {
-    (void)state;
     const struct made_command renamed = {4, "node1", kept.key, kept.value};
     struct made_logs made;
 
@@ -114,9 +110,8 @@ static void a_later_command_with_its_key_and_value_is_the_write(void **state)
     end_with(&made, OUTCOME_VIOLATED, "1 write was never sent");
 }
 
-static void only_its_own_crash_excuses_a_node(void **state)
+static void only_its_own_crash_excuses_a_node(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin(&made);
@@ -132,9 +127,8 @@ static void only_its_own_crash_excuses_a_node(void **state)
     end_with(&made, OUTCOME_HOLDS, "all 3 deliveries");
 }
 
-static void a_rule_may_wait_for_a_node_that_is_paused_or_cut_off(void **state)
+static void a_rule_may_wait_for_a_node_that_is_paused_or_cut_off(void **)
 {
-    (void)state;
     const char *const faults[] = {"pause", "partition"};
     struct made_logs made;
 
@@ -147,9 +141,8 @@ static void a_rule_may_wait_for_a_node_that_is_paused_or_cut_off(void **state)
     }
 }
 
-static void a_group_that_sends_nothing_gets_no_verdict(void **state)
+static void a_group_that_sends_nothing_gets_no_verdict(void **)
 {
-    (void)state;
     struct made_logs made;
 
     made_start_all(&made, "parte2");
@@ -175,21 +168,19 @@ static bool is_blamed_without_send(enum sign_of_send sign)
     stop_after(&made, 20000);
     made_expect(&made, GUARANTEE_DELIVERY, OUTCOME_VIOLATED);
     const char *explanation = buffer_string(&made.judgement.verdicts[GUARANTEE_DELIVERY].explanation);
-    bool is_blamed = strstr(explanation, "applied it and never sent it") != NULL;
+    bool is_blamed = strstr(explanation, "applied it and never sent it") != nullptr;
     made_end(&made);
     return is_blamed;
 }
 
-static void a_command_that_another_node_delivers_was_sent(void **state)
+static void a_command_that_another_node_delivers_was_sent(void **)
 {
-    (void)state;
     assert_true(is_blamed_without_send(NO_SIGN));
     assert_false(is_blamed_without_send(ARRIVES_ELSEWHERE));
 }
 
-static void a_write_may_be_sent_as_a_copy_with_another_id(void **state)
+static void a_write_may_be_sent_as_a_copy_with_another_id(void **)
 {
-    (void)state;
     assert_false(is_blamed_without_send(SENDS_COPY));
 }
 
@@ -203,9 +194,8 @@ static void begin_with_short_follower(struct made_logs *made)
     take_write(made);
 }
 
-static void a_short_follower_may_refuse_all_writes(void **state)
+static void a_short_follower_may_refuse_all_writes(void **)
 {
-    (void)state;
     struct made_logs made;
 
     begin_with_short_follower(&made);

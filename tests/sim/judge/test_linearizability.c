@@ -89,7 +89,7 @@ static int compare_invoked(const void *a, const void *b)
 static void draw_moments(struct random *random, struct trial *trial, unsigned apart)
 {
     size_t left = 2 * trial->count;
-    uint32_t moments[2 * OPERATIONS_MAX] = {0};
+    uint32_t moments[2 * OPERATIONS_MAX] = {};
 
     for (size_t i = 0; i < left; i++) {
         moments[i] = (uint32_t)i + 1;
@@ -208,9 +208,8 @@ static void check_reason(const struct trial *trial, const struct register_verdic
     }
 }
 
-static void the_check_agrees_with_trying_every_order(void **state)
+static void the_check_agrees_with_trying_every_order(void **)
 {
-    (void)state;
     struct random random = {20261121};
     unsigned decided[4][2] = {{0}};
     unsigned reasons = 0;
@@ -253,7 +252,7 @@ static void the_check_agrees_with_trying_every_order(void **state)
  * effect at its end, so an order fits unless a read is wrong. */
 static void draw_large(struct random *random, struct steps *steps, unsigned clients, unsigned wrong)
 {
-    struct step *open[16] = {NULL};
+    struct step *open[16] = {nullptr};
     uint32_t value = VALUE_INITIAL;
     unsigned ended = 0;
 
@@ -262,31 +261,30 @@ static void draw_large(struct random *random, struct steps *steps, unsigned clie
     for (uint32_t now = 1; ended < LARGE; now++) {
         unsigned client = (unsigned)random_below(random, clients);
         struct step *step = open[client];
-        if (step == NULL && steps->count < LARGE) {
+        if (step == nullptr && steps->count < LARGE) {
             step = open[client] = &steps->items[steps->count];
             *step = (struct step){.invoked = now,
                                   .is_write = random_below(random, 2) == 0,
                                   .seq = REGISTER_NO_SEQ,
                                   .number = steps->count++};
-        } else if (step != NULL) {
+        } else if (step != nullptr) {
             step->completed = now;
             step->value = step->is_write ? steps->values++ : value;
             value = step->value;
             if (!step->is_write && random_below(random, wrong) == 0) {
                 step->value = (uint32_t)random_below(random, steps->values);
             }
-            open[client] = NULL;
+            open[client] = nullptr;
             ended++;
         }
     }
 }
 
-static void zones_and_search_agree(void **state)
+static void zones_and_search_agree(void **)
 {
-    (void)state;
     struct random random = {7};
     struct steps steps = {.items = memory_new(LARGE * sizeof(struct step))};
-    unsigned decided[2] = {0};
+    unsigned decided[2] = {};
 
     for (unsigned i = 0; i < 600; i++) {
         struct register_verdict verdict = {.read = REGISTER_NONE};
@@ -303,9 +301,8 @@ static void zones_and_search_agree(void **state)
 
 /* ---- the bound ---- */
 
-static void the_search_gives_up_at_its_limit(void **state)
+static void the_search_gives_up_at_its_limit(void **)
 {
-    (void)state;
     struct register_operation operations[45];
     struct register_verdict verdict;
 
@@ -329,12 +326,11 @@ static void the_search_gives_up_at_its_limit(void **state)
     assert_int_equal(verdict.configurations, 5001);
 }
 
-static void an_empty_history_is_linearizable(void **state)
+static void an_empty_history_is_linearizable(void **)
 {
-    (void)state;
     struct register_verdict verdict;
 
-    register_judge(NULL, 0, INITIAL, LIMIT, &verdict);
+    register_judge(nullptr, 0, INITIAL, LIMIT, &verdict);
     assert_int_equal(verdict.outcome, REGISTER_LINEARIZABLE);
 }
 

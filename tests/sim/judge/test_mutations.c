@@ -81,16 +81,14 @@ static void swap_and_renumber(struct sim_log *log, size_t skip)
     log_renumber(log);
 }
 
-static void swapped_deliveries_break_total_order(void **state)
+static void swapped_deliveries_break_total_order(void **)
 {
-    (void)state;
     expect_often(swap_and_renumber, GUARANTEE_TOTAL, OUTCOME_VIOLATED);
     expect_often(swap_deliveries, GUARANTEE_TOTAL, OUTCOME_VIOLATED);
 }
 
-static void swapped_deliveries_of_one_sender_break_fifo_and_causal_order(void **state)
+static void swapped_deliveries_of_one_sender_break_fifo_and_causal_order(void **)
 {
-    (void)state;
     expect_often(swap_and_renumber, GUARANTEE_FIFO, OUTCOME_VIOLATED);
     expect_often(swap_and_renumber, GUARANTEE_CAUSAL, OUTCOME_VIOLATED);
 }
@@ -106,15 +104,13 @@ static void drop_and_renumber(struct sim_log *log, size_t skip)
     log_renumber(log);
 }
 
-static void a_delivery_that_did_not_happen_breaks_delivery(void **state)
+static void a_delivery_that_did_not_happen_breaks_delivery(void **)
 {
-    (void)state;
     expect_often(drop_and_renumber, GUARANTEE_DELIVERY, OUTCOME_VIOLATED);
 }
 
-static void a_removed_line_leaves_the_verdicts_unknown(void **state)
+static void a_removed_line_leaves_the_verdicts_unknown(void **)
 {
-    (void)state;
     expect_often(drop_delivery, GUARANTEE_DELIVERY, OUTCOME_UNKNOWN);
     expect_often(drop_delivery, GUARANTEE_CONVERGENCE, OUTCOME_UNKNOWN);
 }
@@ -131,9 +127,8 @@ static void double_and_renumber(struct sim_log *log, size_t skip)
     log_renumber(log);
 }
 
-static void a_doubled_delivery_breaks_no_duplicates(void **state)
+static void a_doubled_delivery_breaks_no_duplicates(void **)
 {
-    (void)state;
     expect_often(double_and_renumber, GUARANTEE_NO_DUPLICATES, OUTCOME_VIOLATED);
     expect_often(double_delivery, GUARANTEE_NO_DUPLICATES, OUTCOME_UNKNOWN); /* a repeated line */
 }
@@ -155,7 +150,7 @@ static void alter_type(struct sim_log *log, size_t skip)
 {
     char **line = &log->lines[log_find_line(log, "deliver", skip)];
 
-    if (strstr(*line, "\"SET\"") != NULL) {
+    if (strstr(*line, "\"SET\"") != nullptr) {
         log_replace_in_line(line, "\"SET\"", "\"GET\"");
     } else {
         log_replace_in_line(line, "\"GET\"", "\"SET\"");
@@ -173,7 +168,7 @@ static void alter_value(struct sim_log *log, size_t skip)
 {
     for (size_t i = 0; i < log->count; i++) { /* a GET has no value, so find the next SET */
         size_t at = log_find_line(log, "deliver", (skip + i) % OPERATIONS);
-        if (strstr(log->lines[at], "\"value\":\"n1-") != NULL) {
+        if (strstr(log->lines[at], "\"value\":\"n1-") != nullptr) {
             log_replace_in_line(&log->lines[at], "\"value\":\"n1-", "\"value\":\"n9-");
             return;
         }
@@ -181,9 +176,8 @@ static void alter_value(struct sim_log *log, size_t skip)
     fail();
 }
 
-static void an_altered_line_breaks_no_creation(void **state)
+static void an_altered_line_breaks_no_creation(void **)
 {
-    (void)state;
     expect_often(alter_key, GUARANTEE_NO_CREATION, OUTCOME_VIOLATED);
     expect_often(alter_value, GUARANTEE_NO_CREATION, OUTCOME_VIOLATED);
     expect_often(alter_type, GUARANTEE_NO_CREATION, OUTCOME_VIOLATED);
@@ -206,24 +200,21 @@ static void lose_beginning(struct sim_log *log, size_t skip)
     }
 }
 
-static void lose_everything(struct sim_log *log, size_t skip)
+static void lose_everything(struct sim_log *log, size_t)
 {
-    (void)skip;
     while (log->count > 0) {
         log_drop_line(log, 0);
     }
 }
 
-static void a_damaged_log_leaves_delivery_unknown(void **state)
+static void a_damaged_log_leaves_delivery_unknown(void **)
 {
-    (void)state;
     expect_often(cut_in_two, GUARANTEE_DELIVERY, OUTCOME_UNKNOWN);
     expect_often(lose_beginning, GUARANTEE_DELIVERY, OUTCOME_UNKNOWN);
 }
 
-static void without_the_senders_log_only_the_total_order_is_certain(void **state)
+static void without_the_senders_log_only_the_total_order_is_certain(void **)
 {
-    (void)state;
     struct sim sim;
     struct judgement judgement;
 

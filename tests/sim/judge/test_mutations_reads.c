@@ -15,22 +15,22 @@ static char **find_read(struct made_run *run, struct random *random, unsigned *c
     char uuid[32];
 
     *command = (unsigned)random_below(random, RUN_COMMANDS);
-    for (unsigned tries = 0; tries < RUN_COMMANDS && run->commands[*command].value != NULL; tries++) {
+    for (unsigned tries = 0; tries < RUN_COMMANDS && run->commands[*command].value != nullptr; tries++) {
         *command = (*command + 1) % RUN_COMMANDS;
     }
     snprintf(uuid, sizeof uuid, "-8000-%012u", run->commands[*command].number);
     for (size_t i = 0; i < log->count; i++) {
-        if (strstr(log->lines[i], uuid) != NULL && strstr(log->lines[i], "\"complete\"") != NULL) {
+        if (strstr(log->lines[i], uuid) != nullptr && strstr(log->lines[i], "\"complete\"") != nullptr) {
             return &log->lines[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true if the line completes a GET that has not read this value. */
 static bool is_another_value(char *const *line, const char *value)
 {
-    return strstr(*line, "\"GET\"") != NULL && strstr(*line, value) == NULL;
+    return strstr(*line, "\"GET\"") != nullptr && strstr(*line, value) == nullptr;
 }
 
 static void replace_value(char **line, const char *value)
@@ -52,7 +52,7 @@ static bool read_an_older_value(struct made_run *run, struct random *random)
         const struct made_command *write = &run->commands[i];
         char value[16];
         snprintf(value, sizeof value, "\"%s\"", run->values[i]);
-        if (write->value != NULL && strcmp(write->key, run->commands[command].key) == 0) {
+        if (write->value != nullptr && strcmp(write->key, run->commands[command].key) == 0) {
             bool changed = is_another_value(line, value);
             if (changed) {
                 replace_value(line, value);
@@ -80,23 +80,21 @@ static bool read_what_was_never_written(struct made_run *run, struct random *ran
     unsigned command;
     char **line = find_read(run, random, &command);
 
-    if (strstr(*line, "\"GET\"") != NULL) {
+    if (strstr(*line, "\"GET\"") != nullptr) {
         replace_value(line, "\"never\"");
         return true;
     }
     return false;
 }
 
-static void a_stale_or_invented_read_breaks_linearizable_reads(void **state)
+static void a_stale_or_invented_read_breaks_linearizable_reads(void **)
 {
-    (void)state;
     made_run_expect_often(read_nothing, GUARANTEE_LINEARIZABLE);
     made_run_expect_often(read_what_was_never_written, GUARANTEE_LINEARIZABLE);
 }
 
-static void an_older_value_breaks_linearizable_reads(void **state)
+static void an_older_value_breaks_linearizable_reads(void **)
 {
-    (void)state;
     struct random random = {5};
     unsigned changed = 0;
 

@@ -20,11 +20,11 @@ static char **find_delivery(struct made_run *run, const char *node, unsigned com
 
     snprintf(uuid, sizeof uuid, "-8000-%012u", run->commands[command].number);
     for (size_t i = 0; i < log->count; i++) {
-        if (strstr(log->lines[i], uuid) != NULL && strstr(log->lines[i], "\"deliver\"") != NULL) {
+        if (strstr(log->lines[i], uuid) != nullptr && strstr(log->lines[i], "\"deliver\"") != nullptr) {
             return &log->lines[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void change_number(char **line, const char *name, int64_t from, int64_t to)
@@ -50,7 +50,7 @@ static void renumber_everywhere(struct made_run *run, unsigned command, int64_t 
     for (size_t i = 0; i < run->made.count; i++) {
         struct sim_log *log = &run->made.logs[i];
         for (size_t l = 0; l < log->count; l++) {
-            if (strstr(log->lines[l], uuid) != NULL && strstr(log->lines[l], old) != NULL) {
+            if (strstr(log->lines[l], uuid) != nullptr && strstr(log->lines[l], old) != nullptr) {
                 log_replace_in_line(&log->lines[l], old, new);
             }
         }
@@ -62,7 +62,7 @@ static void drop_delivery(struct made_run *run, const char *node, unsigned comma
     char **line = find_delivery(run, node, command);
     struct sim_log *log = made_log(&run->made, node);
 
-    if (line != NULL) {
+    if (line != nullptr) {
         log_drop_line(log, (size_t)(line - log->lines));
     }
 }
@@ -151,9 +151,8 @@ static bool claim_another_state(struct made_run *run, struct random *random)
     return true;
 }
 
-static void changed_numbers_break_gap_free_seq(void **state)
+static void changed_numbers_break_gap_free_seq(void **)
 {
-    (void)state;
     made_run_expect_often(swap_two_seqs, GUARANTEE_GAP_FREE);
     made_run_expect_often(swap_two_seqs_everywhere, GUARANTEE_GAP_FREE);
     made_run_expect_often(use_a_seq_twice, GUARANTEE_GAP_FREE);
@@ -162,9 +161,8 @@ static void changed_numbers_break_gap_free_seq(void **state)
     made_run_expect_often(claim_another_state, GUARANTEE_GAP_FREE);
 }
 
-static void an_epoch_that_goes_down_breaks_gap_free_seq(void **state)
+static void an_epoch_that_goes_down_breaks_gap_free_seq(void **)
 {
-    (void)state;
     made_run_expect_often(lower_an_epoch, GUARANTEE_GAP_FREE);
     made_run_expect_often(raise_an_epoch, GUARANTEE_GAP_FREE);
 }
@@ -175,7 +173,7 @@ static void an_epoch_that_goes_down_breaks_gap_free_seq(void **state)
 static bool lose_an_acknowledged_write(struct made_run *run, struct random *random)
 {
     unsigned command = (unsigned)random_below(random, RUN_COMMANDS);
-    bool is_set = run->commands[command].value != NULL;
+    bool is_set = run->commands[command].value != nullptr;
 
     for (size_t i = 0; i < 2; i++) {
         drop_delivery(run, made_nodes[i], command);
@@ -184,19 +182,17 @@ static bool lose_an_acknowledged_write(struct made_run *run, struct random *rand
     return is_set;
 }
 
-static void a_lost_delivery_after_ok_breaks_delivery(void **state)
+static void a_lost_delivery_after_ok_breaks_delivery(void **)
 {
-    (void)state;
     made_run_expect_often(lose_an_acknowledged_write, GUARANTEE_DELIVERY);
     made_run_expect_often(lose_a_delivery_at_one_node, GUARANTEE_DELIVERY);
 }
 
 /* Drops node2's delivery of the run's last write, so no later write hides the loss. */
-static bool lose_the_last_write_of_a_key(struct made_run *run, struct random *random)
+static bool lose_the_last_write_of_a_key(struct made_run *run, struct random *)
 {
-    (void)random;
     for (unsigned i = RUN_COMMANDS; i > 0; i--) {
-        if (run->commands[i - 1].value != NULL) {
+        if (run->commands[i - 1].value != nullptr) {
             drop_delivery(run, "node2", i - 1);
             log_renumber(made_log(&run->made, "node2"));
             return true;
@@ -205,9 +201,8 @@ static bool lose_the_last_write_of_a_key(struct made_run *run, struct random *ra
     return false;
 }
 
-static void a_lost_last_write_breaks_convergence(void **state)
+static void a_lost_last_write_breaks_convergence(void **)
 {
-    (void)state;
     made_run_expect_often(lose_the_last_write_of_a_key, GUARANTEE_CONVERGENCE);
 }
 

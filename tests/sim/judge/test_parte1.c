@@ -59,9 +59,8 @@ static void expect_all_to_hold(struct sim *sim, const struct judgement *judgemen
     assert_true(sim_stores_equal(sim));
 }
 
-static void one_writer_without_faults_keeps_every_promise(void **state)
+static void one_writer_without_faults_keeps_every_promise(void **)
 {
-    (void)state;
     under_many_seeds(let_one_write, expect_all_to_hold);
 }
 
@@ -74,9 +73,8 @@ static void delay(struct sim_options *options)
     options->network.delay_max_ms = 30;
 }
 
-static void expect_disorder(struct sim *sim, const struct judgement *judgement)
+static void expect_disorder(struct sim *, const struct judgement *judgement)
 {
-    (void)sim;
     assert_int_equal(outcome(judgement, GUARANTEE_DELIVERY), OUTCOME_HOLDS);
     assert_int_equal(outcome(judgement, GUARANTEE_NO_DUPLICATES), OUTCOME_HOLDS);
     assert_int_equal(outcome(judgement, GUARANTEE_NO_CREATION), OUTCOME_HOLDS);
@@ -86,9 +84,8 @@ static void expect_disorder(struct sim *sim, const struct judgement *judgement)
     diverged += outcome(judgement, GUARANTEE_CONVERGENCE) == OUTCOME_VIOLATED;
 }
 
-static void reordering_makes_replicas_diverge(void **state)
+static void reordering_makes_replicas_diverge(void **)
 {
-    (void)state;
     diverged = 0;
     under_many_seeds(delay, expect_disorder);
     assert_in_range(diverged, SEEDS * 9 / 10, SEEDS);
@@ -101,19 +98,17 @@ static void lose(struct sim_options *options)
     options->network.loss = 0.1;
 }
 
-static void expect_missing_deliveries_to_be_counted(struct sim *sim, const struct judgement *judgement)
+static void expect_missing_deliveries_to_be_counted(struct sim *, const struct judgement *judgement)
 {
     uint64_t missing = ALL_DELIVERIES - judgement->deliveries;
 
-    (void)sim;
     assert_int_equal(judgement->verdicts[GUARANTEE_DELIVERY].count, missing);
     assert_int_equal(outcome(judgement, GUARANTEE_DELIVERY), missing > 0 ? OUTCOME_VIOLATED : OUTCOME_HOLDS);
     assert_int_equal(outcome(judgement, GUARANTEE_FIFO), OUTCOME_HOLDS);
 }
 
-static void the_judge_counts_lost_commands(void **state)
+static void the_judge_counts_lost_commands(void **)
 {
-    (void)state;
     under_many_seeds(lose, expect_missing_deliveries_to_be_counted);
 }
 
@@ -122,17 +117,15 @@ static void duplicate(struct sim_options *options)
     options->network.duplicate = 0.1;
 }
 
-static void expect_duplicates_to_be_counted(struct sim *sim, const struct judgement *judgement)
+static void expect_duplicates_to_be_counted(struct sim *, const struct judgement *judgement)
 {
-    (void)sim;
     assert_int_equal(judgement->verdicts[GUARANTEE_NO_DUPLICATES].count,
                      judgement->deliveries - ALL_DELIVERIES);
     assert_int_equal(outcome(judgement, GUARANTEE_DELIVERY), OUTCOME_HOLDS);
 }
 
-static void the_judge_counts_duplicates(void **state)
+static void the_judge_counts_duplicates(void **)
 {
-    (void)state;
     under_many_seeds(duplicate, expect_duplicates_to_be_counted);
 }
 
@@ -140,28 +133,25 @@ static void the_judge_counts_duplicates(void **state)
 
 static void partition(struct sim_options *options)
 {
-    int code = fault_settings_set(&options->network, "NET_PARTITION", TEXT("node1,node2|node3"), NULL);
+    int code = fault_settings_set(&options->network, "NET_PARTITION", TEXT("node1,node2|node3"), nullptr);
 
     assert_int_equal(code, 0);
 }
 
 /* node3 misses the other two writers' forty commands, they miss its twenty. */
-static void expect_two_halves(struct sim *sim, const struct judgement *judgement)
+static void expect_two_halves(struct sim *, const struct judgement *judgement)
 {
-    (void)sim;
     assert_int_equal(judgement->verdicts[GUARANTEE_DELIVERY].count, 40 + 20 + 20);
     assert_int_equal(outcome(judgement, GUARANTEE_CONVERGENCE), OUTCOME_VIOLATED);
 }
 
-static void a_partition_cuts_the_group_in_two(void **state)
+static void a_partition_cuts_the_group_in_two(void **)
 {
-    (void)state;
     under_many_seeds(partition, expect_two_halves);
 }
 
-static void the_same_seed_makes_the_same_run(void **state)
+static void the_same_seed_makes_the_same_run(void **)
 {
-    (void)state;
     struct sim_options options = default_options(42);
     struct sim first;
     struct sim second;

@@ -13,7 +13,7 @@
 static bool fails(struct chat_options options, uint64_t seed)
 {
     recorder.echo = stderr;
-    recorder_begin(getenv("SIM_SHOW") != NULL);
+    recorder_begin(getenv("SIM_SHOW") != nullptr);
     options.seed = seed;
     if (options.servers == 0) {
         chat_clocks_run(seed, options.variant);
@@ -38,8 +38,8 @@ static void expect_survival(unsigned seeds, struct chat_options options)
     unsigned long long first = 0;
     unsigned long long end = seeds;
 
-    if (only != NULL) {
-        first = strtoull(only, NULL, 10);
+    if (only != nullptr) {
+        first = strtoull(only, nullptr, 10);
         end = first + 1;
     }
 
@@ -60,7 +60,7 @@ static void expect_survival(unsigned seeds, struct chat_options options)
 
 static void expect_caught(const char *bug, struct chat_options options)
 {
-    if (getenv("SIM_SEED") != NULL) {
+    if (getenv("SIM_SEED") != nullptr) {
         return; /* the user repeats one seed of the correct rules */
     }
     for (unsigned seed = 0; seed <= SEEDS_OF_BUG; seed++) {
@@ -72,25 +72,22 @@ static void expect_caught(const char *bug, struct chat_options options)
     fail_msg("%s: not caught under %d seeds", bug, SEEDS_OF_BUG);
 }
 
-static void replicating_servers_lose_nothing(void **state)
+static void replicating_servers_lose_nothing(void **)
 {
-    (void)state;
     expect_survival(20, OPTIONS(.servers = 3, .calm = true));
     expect_survival(200, OPTIONS(.servers = 3));
     expect_survival(200, OPTIONS(.servers = 5));
     expect_survival(200, OPTIONS(.servers = 5, .majority = true));
 }
 
-static void only_a_majority_survives_a_split(void **state)
+static void only_a_majority_survives_a_split(void **)
 {
-    (void)state;
     expect_caught("two primaries", OPTIONS(.servers = 3, .split = true));
     expect_survival(200, OPTIONS(.servers = 3, .split = true, .majority = true));
 }
 
-static void only_a_split_brain_loses_writes(void **state)
+static void only_a_split_brain_loses_writes(void **)
 {
-    (void)state;
     for (enum chat_partition kind = PARTITION_ISOLATES; kind <= PARTITION_FIREWALL; kind++) {
         expect_survival(40, OPTIONS(.servers = 2, .partition = kind));
         expect_survival(40, OPTIONS(.servers = 3, .partition = kind, .restarts = true));
@@ -98,16 +95,14 @@ static void only_a_split_brain_loses_writes(void **state)
     }
 }
 
-static void tiny_batches_lose_nothing(void **state)
+static void tiny_batches_lose_nothing(void **)
 {
-    (void)state;
     expect_survival(30, OPTIONS(.servers = 3, .fetch_max = 1));
     expect_survival(20, OPTIONS(.servers = 3, .fetch_max = 2, .majority = true));
 }
 
-static void writes_resume_while_a_minority_stays_faulty(void **state)
+static void writes_resume_while_a_minority_stays_faulty(void **)
 {
-    (void)state;
     for (enum chat_lasting kind = LASTING_CRASH; kind < LASTING_KINDS; kind++) {
         expect_survival(15, OPTIONS(.servers = 3, .lasting = kind));
         expect_survival(15, OPTIONS(.servers = 3, .lasting = kind, .majority = true));
@@ -118,25 +113,22 @@ static void writes_resume_while_a_minority_stays_faulty(void **state)
     assert_false(fails(OPTIONS(.servers = 3, .lasting = LASTING_CRASH, .majority = true), 129));
 }
 
-static void one_server_holds_the_lease(void **state)
+static void one_server_holds_the_lease(void **)
 {
-    (void)state;
     expect_survival(20, OPTIONS(.servers = 3, .leased = true, .calm = true));
     expect_survival(400, OPTIONS(.servers = 3, .leased = true));
     expect_survival(400, OPTIONS(.servers = 5, .leased = true));
 }
 
-static void clocks_stay_within_the_bound(void **state)
+static void clocks_stay_within_the_bound(void **)
 {
-    (void)state;
     expect_survival(2000, OPTIONS(0));
 }
 
 #define EXPECT_CAUGHT(bug, ...) expect_caught(#bug, OPTIONS(.variant = (bug), __VA_ARGS__))
 
-static void known_bugs_are_caught(void **state)
+static void known_bugs_are_caught(void **)
 {
-    (void)state;
     EXPECT_CAUGHT(CHAT_ANSWERS_EARLY, .servers = 3);
     EXPECT_CAUGHT(CHAT_FORGETS_REQUESTS, .servers = 3);
     EXPECT_CAUGHT(CHAT_CLOCK_STAYS, .servers = 3);

@@ -294,7 +294,7 @@ static bool is_possible(const struct sequence *sequence, struct step step)
     bool is_paused = model.paused & SERVER_BIT(step.server);
     bool is_last = step.server == scope->servers;
     bool has_fault = (model.away | model.unserved) != 0;
-    bool may_begin = !has_fault && strchr(scope->faults, (int)step.kind) != NULL;
+    bool may_begin = !has_fault && strchr(scope->faults, (int)step.kind) != nullptr;
 
     switch (step.kind) {
     case STOP:
@@ -411,7 +411,7 @@ static void run_for(uint64_t time_ms)
     uint64_t end_ms = world.now_ms + time_ms;
     bool may_split = world.away != 0 && tolerates_split_brain;
 
-    while (world.now_ms < end_ms && world.events != NULL && !recorder.failed) {
+    while (world.now_ms < end_ms && world.events != nullptr && !recorder.failed) {
         chat_run_for(&world, may_split ? 1 : time_ms);
         if (may_split && clients_wrote_on_both_sides()) {
             tolerate_split_brain();
@@ -446,13 +446,13 @@ static void check_reused_ids(void)
 {
     const struct chat_server *primary = chat_sole_primary(&world);
 
-    for (size_t i = 0; primary != NULL && i < primary->chat.changes.count; i++) {
+    for (size_t i = 0; primary != nullptr && i < primary->chat.changes.count; i++) {
         const struct change *known = primary->chat.changes.items[i];
         struct change other = *known;
-        struct replication_actions actions = {0};
+        struct replication_actions actions = {};
         other.body = text_of("another text");
         if (is_acknowledged(known) &&
-            replication_submit(&world.servers[primary->number].replication, &other, &actions, NULL) == 0) {
+            replication_submit(&world.servers[primary->number].replication, &other, &actions, nullptr) == 0) {
             recorder_violation(CHAT_KEPT, "a different write with a known id is accepted");
         }
         replication_actions_free(&actions);
@@ -541,11 +541,11 @@ static void end_pause(struct chat_server *server, bool loses_backlog)
         world.parted_ms = world.now_ms;
         world.away |= SERVER_BIT(server->number);
     }
-    for (struct chat_event *event = server->inbox, *next; event != NULL && loses_backlog; event = next) {
+    for (struct chat_event *event = server->inbox, *next; event != nullptr && loses_backlog; event = next) {
         next = event->next;
         if (event->kind != EVENT_TICK) {
             DL_DELETE(server->inbox, event);
-            event->next = NULL;
+            event->next = nullptr;
             chat_free_events(event);
         }
     }
@@ -570,7 +570,7 @@ static void erase(struct chat_server *server)
     chat_server_crash(server);
     change_list_free(&server->disk);
     change_unref(server->idle_set);
-    server->idle_set = NULL;
+    server->idle_set = nullptr;
     server->promised = 0;
 }
 
@@ -579,7 +579,7 @@ static void run_until_takeover(void)
     uint64_t end_ms = world.now_ms + settle_ms();
     unsigned takeovers = world.takeovers;
 
-    while (world.takeovers == takeovers && world.now_ms < end_ms && world.events != NULL &&
+    while (world.takeovers == takeovers && world.now_ms < end_ms && world.events != nullptr &&
            !recorder.failed) {
         run_for(1);
     }
@@ -606,7 +606,8 @@ static void take_step(const struct sequence *sequence, unsigned index)
         wait_ms = settle_ms() + (model.had_fault ? CHAT_RECONNECT_MS : 0);
     }
     /* The world itself records the steps that are not faults of the network. */
-    RECORD(strchr("-+xzce", (int)step.kind) != NULL ? RECORD_DETAIL : RECORD_MAIN, "%s", sentence_of(step));
+    RECORD(strchr("-+xzce", (int)step.kind) != nullptr ? RECORD_DETAIL : RECORD_MAIN, "%s",
+           sentence_of(step));
     if (step.kind == WRITE) {
         unsigned first = 1 + (unsigned)(random_mix(sequence->seed, index) % world.options.servers);
         if (!ask(first, wait_ms) && write_must_succeed(&model, sequence->scope)) {
@@ -665,10 +666,10 @@ static bool fails(const struct sequence *sequence)
                                          .scripted = true};
 
     /* A write that the client has given up may take effect after its next one. */
-    recorder = (struct recorder){.echo = scope->is_story ? NULL : stderr,
+    recorder = (struct recorder){.echo = scope->is_story ? nullptr : stderr,
                                  .invariants_end_run = !scope->is_story,
                                  .tolerated = 1U << CHAT_IN_ORDER | scope->tolerated};
-    recorder_begin(getenv("SIM_STEPS") != NULL);
+    recorder_begin(getenv("SIM_STEPS") != nullptr);
     tolerates_split_brain = !scope->majority && !scope->is_story;
     chat_world_begin(&world, &options);
     world.clients[0].requests = 2; /* the client logs in, and creates the channel */
@@ -789,7 +790,7 @@ static void check(const struct sequence *sequence)
     if (tally.broken[recorder.property]++ == 0) {
         report(*sequence);
     }
-    if (getenv("SIM_COUNT") == NULL) {
+    if (getenv("SIM_COUNT") == nullptr) {
         fail_msg("%s", recorder.finding);
     }
 }
@@ -868,10 +869,10 @@ static void check_walk(const struct scope *scope, uint64_t seed)
 static void check_scope(const struct scope *scope)
 {
     const char *setting = getenv("SIM_DEEPER");
-    unsigned deeper = setting != NULL ? (unsigned)strtoul(setting, NULL, 10) : 0;
+    unsigned deeper = setting != nullptr ? (unsigned)strtoul(setting, nullptr, 10) : 0;
     unsigned walks = scope->walks << 3 * deeper;
 
-    tally = (struct tally){0};
+    tally = (struct tally){};
     for (unsigned steps = 1; scope->walks == 0 && steps <= scope->steps + deeper; steps++) {
         check_continuations(&(struct sequence){scope}, steps);
     }
@@ -944,7 +945,7 @@ static void check_known_sequences(void)
         {3, false, "q3 +1 +2 +3 w3 i1 w3 -2 d3 h3 +3 w3 +2 w3"},
     };
 
-    tally = (struct tally){0};
+    tally = (struct tally){};
     for (size_t i = 0; i < COUNT_OF(known); i++) {
         const struct scope *scope = scopes;
         while (scope->servers != known[i].servers || scope->is_hasty != known[i].is_hasty ||
@@ -986,8 +987,8 @@ static const struct story {
 /* Prints the recorded events, without immediate repetitions, and the verdict. */
 static void print_story(void)
 {
-    struct buffer story = {0};
-    struct text previous = {0};
+    struct buffer story = {};
+    struct text previous = {};
 
     recorder_add_trace(&story, SIZE_MAX);
     for (struct text rest = buffer_text(&story); rest.length > 0;) {
@@ -1021,18 +1022,17 @@ static void check_story(const struct story *story, bool always_prints)
     }
 }
 
-static void every_story_keeps_the_promises(void **state)
+static void every_story_keeps_the_promises(void **)
 {
     const char *only = getenv("SIM_STORY");
     unsigned told = 0;
 
-    (void)state;
-    if (getenv("SIM_STEPS") != NULL) {
+    if (getenv("SIM_STEPS") != nullptr) {
         return;
     }
     for (const struct story *story = stories; story < stories + COUNT_OF(stories); story++) {
-        if (only == NULL || strcmp(only, story->name) == 0) {
-            check_story(story, only != NULL);
+        if (only == nullptr || strcmp(only, story->name) == 0) {
+            check_story(story, only != nullptr);
             told++;
         }
     }
@@ -1056,22 +1056,21 @@ static void repeat(const char *text)
     }
 }
 
-static void every_sequence_keeps_the_promises(void **state)
+static void every_sequence_keeps_the_promises(void **)
 {
     const char *steps = getenv("SIM_STEPS");
     const char *only = getenv("SIM_SCOPE");
     unsigned failures = 0;
 
-    (void)state;
-    if (getenv("SIM_STORY") != NULL) {
+    if (getenv("SIM_STORY") != nullptr) {
         return;
     }
-    if (steps != NULL) {
+    if (steps != nullptr) {
         repeat(steps);
         return;
     }
     for (size_t i = 0; i < COUNT_OF(scopes); i++) {
-        if (only == NULL || strtoul(only, NULL, 10) == i) {
+        if (only == nullptr || strtoul(only, nullptr, 10) == i) {
             check_scope(&scopes[i]);
             failures += tally.failures;
         }

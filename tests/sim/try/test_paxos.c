@@ -34,9 +34,9 @@ static bool rules_have_failed; /* the real rules fail, so the known bugs prove n
 static uint64_t number_from_environment(const char *name, uint64_t fallback)
 {
     const char *text = getenv(name);
-    char *end = NULL;
+    char *end = nullptr;
 
-    if (text == NULL) {
+    if (text == nullptr) {
         return fallback;
     }
     errno = 0;
@@ -112,7 +112,7 @@ struct share {
 static struct share run_share(uint64_t first, _Atomic uint64_t *end, unsigned workers)
 {
     const enum paxos_variant variant = chosen_variant();
-    struct share share = {0};
+    struct share share = {};
 
     for (uint64_t seed = first; seed < *end; seed += workers) {
         struct world_options options = options_of(seed, variant);
@@ -173,9 +173,9 @@ static struct share run_all(uint64_t count)
     long cores = processors_available(INT_MAX);
     unsigned workers = (unsigned)MIN(MAX(cores, 1), WORKERS_MAX);
     int from[WORKERS_MAX];
-    struct share sum = {0};
+    struct share sum = {};
     _Atomic uint64_t *end =
-        mmap(NULL, sizeof *end, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof *end, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     assert_true(end != MAP_FAILED);
     *end = count + 1;
@@ -191,7 +191,7 @@ static struct share run_all(uint64_t count)
         }
         add_share(&sum, &share);
     }
-    while (wait(NULL) > 0) {
+    while (wait(nullptr) > 0) {
         /* Collects the workers. */
     }
     sum.found = *end <= count ? *end : 0;
@@ -218,9 +218,8 @@ static void print_totals(uint64_t count, double seconds, const struct share *all
     print_message("stores finished writes %" PRIu64 " times\n", all->finished);
 }
 
-static void the_rules_survive_all_schedules(void **state)
+static void the_rules_survive_all_schedules(void **)
 {
-    (void)state;
     uint64_t count = number_from_environment("PAXOS_SCHEDULES", SCHEDULES);
     uint64_t seed = number_from_environment("PAXOS_SEED", 0);
     struct timespec from;
@@ -276,16 +275,14 @@ static void expect_caught(enum paxos_variant variant, const char *name)
     fail_msg("%s: not caught under %d seeds", name, SCHEDULES_OF_BAD);
 }
 
-static void bad_acceptors_are_caught(void **state)
+static void bad_acceptors_are_caught(void **)
 {
-    (void)state;
     expect_caught(PAXOS_ANSWERS_EARLY, "an acceptor that answers before its disk has it");
     expect_caught(PAXOS_FORGETS_PROMISE, "an acceptor that forgets its promise");
 }
 
-static void bad_proposers_are_caught(void **state)
+static void bad_proposers_are_caught(void **)
 {
-    (void)state;
     expect_caught(PAXOS_COUNTS_TWICE, "a majority counted with duplicates");
     expect_caught(PAXOS_SKIPS_PREPARE, "a leader that goes on in a higher ballot without Prepare");
     expect_caught(PAXOS_IGNORES_ACCEPTED, "a proposer that ignores the highest accepted value");
@@ -299,16 +296,14 @@ static void bad_proposers_are_caught(void **state)
     expect_caught(PAXOS_SKIPS_SESSIONS, "a new leader that does not copy the ids of earlier commands");
 }
 
-static void bad_learners_are_caught(void **state)
+static void bad_learners_are_caught(void **)
 {
-    (void)state;
     expect_caught(PAXOS_ACROSS_BALLOTS, "a learner that counts across ballots");
     expect_caught(PAXOS_APPLIES_TWICE, "a learner that takes a repetition for a new command");
 }
 
-static void bad_stores_are_caught(void **state)
+static void bad_stores_are_caught(void **)
 {
-    (void)state;
     expect_caught(STORE_ANSWERS_EARLY, "a store that answers before its disk has it");
     expect_caught(STORE_REJOINS_UNSEEN, "a coordinator that does not compare what a store has");
     expect_caught(STORE_SHUT_OUT, "a coordinator that lets no store take part again while it commits");

@@ -9,10 +9,9 @@ static struct message *message_with_key(struct text key)
         .key = key, .value = TEXT("1"), .sender_id = TEXT("node1"), .message_uuid = TEXT("u"), .seq = 1});
 }
 
-static void actions_keep_their_order(void **state)
+static void actions_keep_their_order(void **)
 {
-    (void)state;
-    struct actions actions = {0};
+    struct actions actions = {};
     struct message *messages[50];
 
     for (size_t i = 0; i < 50; i++) {
@@ -29,10 +28,9 @@ static void actions_keep_their_order(void **state)
     actions_free(&actions);
 }
 
-static void the_list_keeps_a_message_that_its_caller_released(void **state)
+static void the_list_keeps_a_message_that_its_caller_released(void **)
 {
-    (void)state;
-    struct actions actions = {0};
+    struct actions actions = {};
     struct message *message = message_with_key(TEXT("kept"));
 
     actions_add(&actions, ACTION_SEND, message);
@@ -43,10 +41,9 @@ static void the_list_keeps_a_message_that_its_caller_released(void **state)
     actions_free(&actions);
 }
 
-static void clearing_releases_the_messages_and_keeps_the_memory(void **state)
+static void clearing_releases_the_messages_and_keeps_the_memory(void **)
 {
-    (void)state;
-    struct actions actions = {0};
+    struct actions actions = {};
     struct message *message = message_with_key(TEXT("k"));
 
     actions_add(&actions, ACTION_SEND, message);
@@ -66,10 +63,9 @@ static void clearing_releases_the_messages_and_keeps_the_memory(void **state)
     message_unref(message);
 }
 
-static void a_freed_list_can_be_used_again(void **state)
+static void a_freed_list_can_be_used_again(void **)
 {
-    (void)state;
-    struct actions actions = {0};
+    struct actions actions = {};
     struct message *message = message_with_key(TEXT("k"));
 
     actions_free(&actions);

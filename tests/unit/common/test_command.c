@@ -10,7 +10,7 @@
 
 static int parse(struct text line, struct command *command, struct error *error)
 {
-    *error = (struct error){0};
+    *error = (struct error){};
     int code = command_parse(line, command, error);
     assert_int_equal(code, error->code);
     if (code != 0) {
@@ -43,14 +43,13 @@ static void assert_refused(struct text line, int code, const char *sentence)
     struct command command;
     struct error error;
     assert_int_equal(parse(line, &command, &error), code);
-    if (strstr(error.text, sentence) == NULL) {
+    if (strstr(error.text, sentence) == nullptr) {
         fail_msg("\"%s\" does not say \"%s\"", error.text, sentence);
     }
 }
 
-static void the_value_is_the_rest_of_the_line(void **state)
+static void the_value_is_the_rest_of_the_line(void **)
 {
-    (void)state;
     struct command command;
     struct error error;
 
@@ -61,9 +60,8 @@ static void the_value_is_the_rest_of_the_line(void **state)
     assert_text_equal(command.value, TEXT("azul \t e  \"branco\""));
 }
 
-static void a_tab_separates_as_a_space_does(void **state)
+static void a_tab_separates_as_a_space_does(void **)
 {
-    (void)state;
     struct command command;
     struct error error;
 
@@ -72,9 +70,8 @@ static void a_tab_separates_as_a_space_does(void **state)
     assert_text_equal(command.value, TEXT("1 2"));
 }
 
-static void the_verb_may_be_in_any_letter_case(void **state)
+static void the_verb_may_be_in_any_letter_case(void **)
 {
-    (void)state;
     assert_type(TEXT("print"), COMMAND_PRINT);
     assert_type(TEXT("PrInT"), COMMAND_PRINT);
     assert_verb(TEXT("Help"), VERB_HELP);
@@ -84,44 +81,39 @@ static void the_verb_may_be_in_any_letter_case(void **state)
     assert_type(TEXT("set x 1"), COMMAND_SET);
 }
 
-static void an_empty_line_is_nothing_and_no_error(void **state)
+static void an_empty_line_is_nothing_and_no_error(void **)
 {
-    (void)state;
     assert_verb(TEXT(""), VERB_NOTHING);
     assert_verb(TEXT(" \t\r\n"), VERB_NOTHING);
-    assert_verb((struct text){0}, VERB_NOTHING);
+    assert_verb((struct text){}, VERB_NOTHING);
 }
 
-static void a_missing_word_gets_the_usage(void **state)
+static void a_missing_word_gets_the_usage(void **)
 {
-    (void)state;
     assert_refused(TEXT("SET"), ERROR_COMMAND, "SET <key> <value>");
     assert_refused(TEXT("SET x"), ERROR_COMMAND, "SET <key> <value>");
     assert_refused(TEXT("SET x  \r\n"), ERROR_COMMAND, "SET <key> <value>");
     assert_refused(TEXT("get "), ERROR_COMMAND, "GET <key>");
 }
 
-static void a_surplus_word_gets_the_usage(void **state)
+static void a_surplus_word_gets_the_usage(void **)
 {
-    (void)state;
     assert_refused(TEXT("GET x y"), ERROR_COMMAND, "GET <key>");
     assert_refused(TEXT("PRINT all"), ERROR_COMMAND, "PRINT");
     assert_refused(TEXT("HELP me"), ERROR_COMMAND, "HELP");
     assert_refused(TEXT("EXIT now"), ERROR_COMMAND, "EXIT");
 }
 
-static void an_unknown_word_is_named(void **state)
+static void an_unknown_word_is_named(void **)
 {
-    (void)state;
     assert_refused(TEXT("DELETE x"), ERROR_COMMAND, "\"DELETE\"");
     assert_refused(TEXT("SETx 1"), ERROR_COMMAND, "\"SETx\"");
     assert_refused(TEXT("SE x 1"), ERROR_COMMAND, "\"SE\"");
     assert_refused(TEXT("\x1b[31m\xC2\x9B"), ERROR_COMMAND, "unknown command");
 }
 
-static void a_key_has_1_to_256_bytes(void **state)
+static void a_key_has_1_to_256_bytes(void **)
 {
-    (void)state;
     char line[300];
     for (int length = MESSAGE_KEY_MAX - 1; length <= MESSAGE_KEY_MAX + 1; length++) {
         char key[MESSAGE_KEY_MAX + 2];
@@ -137,9 +129,8 @@ static void a_key_has_1_to_256_bytes(void **state)
     }
 }
 
-static void a_key_with_a_control_character_is_refused(void **state)
+static void a_key_with_a_control_character_is_refused(void **)
 {
-    (void)state;
     assert_refused(TEXT("GET a\x01"), ERROR_FIELD_VALUE, "control");
     assert_refused(TEXT("GET a\x7F"), ERROR_FIELD_VALUE, "control");
     assert_refused(TEXT("SET a\xC2\x80 1"), ERROR_FIELD_VALUE, "control");
@@ -148,9 +139,8 @@ static void a_key_with_a_control_character_is_refused(void **state)
     assert_type(TEXT("GET a\xC2\xA0"), COMMAND_GET);
 }
 
-static void a_nul_does_not_separate_words(void **state)
+static void a_nul_does_not_separate_words(void **)
 {
-    (void)state;
     struct command command;
     struct error error;
 
@@ -162,18 +152,16 @@ static void a_nul_does_not_separate_words(void **state)
     assert_text_equal(command.value, TEXT("b\0c"));
 }
 
-static void a_line_that_is_not_utf8_is_refused(void **state)
+static void a_line_that_is_not_utf8_is_refused(void **)
 {
-    (void)state;
     assert_refused(TEXT("SET x a\xE7\xE3o"), ERROR_NOT_UTF8, "UTF-8");
     assert_refused(TEXT("SET x \xC0\x80"), ERROR_NOT_UTF8, "UTF-8");
     assert_refused(TEXT("\xFF"), ERROR_NOT_UTF8, "UTF-8");
     assert_refused(TEXT(" \t\xFF"), ERROR_NOT_UTF8, "UTF-8");
 }
 
-static void key_and_value_of_a_random_line_lie_inside_it(void **state)
+static void key_and_value_of_a_random_line_lie_inside_it(void **)
 {
-    (void)state;
     static const char alphabet[] = "SsEeTtGg PpRrIiNn\t\r\n\0x1\x01\xC2\x9F";
     struct random random = {5};
     for (int i = 0; i < 50000; i++) {
@@ -195,14 +183,13 @@ static void key_and_value_of_a_random_line_lie_inside_it(void **state)
             assert_true(command.key.bytes + command.key.length < command.value.bytes);
             assert_true(command.value.bytes + command.value.length <= line + length);
             assert_true(command.value.length > 0);
-            assert_int_equal(message_check_key(command.key, NULL), 0);
+            assert_int_equal(message_check_key(command.key, nullptr), 0);
         }
     }
 }
 
-static void help_names_every_verb(void **state)
+static void help_names_every_verb(void **)
 {
-    (void)state;
     static const char *const verbs[] = {"SET <key> <value>", "GET <key>", "PRINT", "HELP", "EXIT", "QUIT"};
     for (size_t i = 0; i < COUNT_OF(verbs); i++) {
         assert_non_null(strstr(command_help(), verbs[i]));
@@ -213,9 +200,8 @@ static void help_names_every_verb(void **state)
 }
 
 /* Learners and leaders store digests, so another result would refuse true retries after an upgrade. */
-static void a_digest_never_changes_and_covers_key_and_value(void **state)
+static void a_digest_never_changes_and_covers_key_and_value(void **)
 {
-    (void)state;
     char value[] = "\"a longer value, 21\"";
     const uint32_t stored = 275446005U;
 

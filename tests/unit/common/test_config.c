@@ -10,7 +10,7 @@
 
 static void set_variable(const char *value)
 {
-    if (value == NULL) {
+    if (value == nullptr) {
         unsetenv(NAME);
     } else {
         setenv(NAME, value, 1);
@@ -21,8 +21,8 @@ static void set_variable(const char *value)
 static void assert_refused(int code, const struct error *error, const char *value, const char *allowed)
 {
     bool is_refusal = code == ERROR_CONFIG && error->code == ERROR_CONFIG;
-    bool names_all = strstr(error->text, NAME) != NULL && strstr(error->text, value) != NULL &&
-                     strstr(error->text, allowed) != NULL;
+    bool names_all = strstr(error->text, NAME) != nullptr && strstr(error->text, value) != nullptr &&
+                     strstr(error->text, allowed) != nullptr;
 
     if (!is_refusal || !names_all) {
         fail_msg("\"%s\" gives %s: %s", value, error_name(code), error->text);
@@ -30,30 +30,28 @@ static void assert_refused(int code, const struct error *error, const char *valu
     assert_false(text_has_control(text_of(error->text)));
 }
 
-static void an_unset_or_empty_variable_means_the_default(void **state)
+static void an_unset_or_empty_variable_means_the_default(void **)
 {
-    (void)state;
-    static const char *const choices[] = {"red", "green", NULL};
-    static const char *const value[] = {NULL, ""};
+    static const char *const choices[] = {"red", "green", nullptr};
+    static const char *const value[] = {nullptr, ""};
     for (size_t i = 0; i < 2; i++) {
         int64_t number = 0;
         int choice = -1;
-        const char *group = NULL;
+        const char *group = nullptr;
         set_variable(value[i]);
         assert_string_equal(config_text(NAME, "default"), "default");
-        assert_null(config_text(NAME, NULL));
-        assert_int_equal(config_int(NAME, 1, 9, 5, &number, NULL), 0);
+        assert_null(config_text(NAME, nullptr));
+        assert_int_equal(config_int(NAME, 1, 9, 5, &number, nullptr), 0);
         assert_true(number == 5);
-        assert_int_equal(config_choice(NAME, choices, 1, &choice, NULL), 0);
+        assert_int_equal(config_choice(NAME, choices, 1, &choice, nullptr), 0);
         assert_int_equal(choice, 1);
-        assert_int_equal(config_multicast_group(NAME, "239.0.0.1", &group, NULL), 0);
+        assert_int_equal(config_multicast_group(NAME, "239.0.0.1", &group, nullptr), 0);
         assert_string_equal(group, "239.0.0.1");
     }
 }
 
-static void a_number_is_accepted_up_to_its_limits(void **state)
+static void a_number_is_accepted_up_to_its_limits(void **)
 {
-    (void)state;
     static const char *const right[] = {"1", "65535", "007", "42"};
     static const char *const wrong[] = {"0",
                                         "65536",
@@ -72,14 +70,14 @@ static void a_number_is_accepted_up_to_its_limits(void **state)
                                         "+5",
                                         "1,000",
                                         "\xFF"};
-    struct error error = {0};
+    struct error error = {};
     int64_t number;
 
     for (size_t i = 0; i < COUNT_OF(right); i++) {
         set_variable(right[i]);
         number = -7;
         assert_int_equal(config_int(NAME, 1, 65535, 5, &number, &error), 0);
-        assert_true(number == strtoll(right[i], NULL, 10));
+        assert_true(number == strtoll(right[i], nullptr, 10));
     }
 
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
@@ -93,14 +91,13 @@ static void a_number_is_accepted_up_to_its_limits(void **state)
     assert_true(number == INT64_MIN);
 }
 
-static void a_group_must_be_an_ipv4_multicast_address(void **state)
+static void a_group_must_be_an_ipv4_multicast_address(void **)
 {
-    (void)state;
     static const char *const right[] = {"224.0.0.0", "239.255.255.255", "239.0.0.1"};
     static const char *const wrong[] = {"223.255.255.255", "240.0.0.0",  "10.0.0.1",   "239.0.0",
                                         "239.0.0.256",     "239.0.0.1 ", " 239.0.0.1", "239.0.0.1:5007",
                                         "localhost",       "ff02::1"};
-    struct error error = {0};
+    struct error error = {};
     const char *group;
 
     for (size_t i = 0; i < COUNT_OF(right); i++) {
@@ -115,11 +112,10 @@ static void a_group_must_be_an_ipv4_multicast_address(void **state)
     }
 }
 
-static void a_choice_may_be_in_any_letter_case(void **state)
+static void a_choice_may_be_in_any_letter_case(void **)
 {
-    (void)state;
-    static const char *const choices[] = {"debug", "info", "warning", NULL};
-    struct error error = {0};
+    static const char *const choices[] = {"debug", "info", "warning", nullptr};
+    struct error error = {};
     int choice = -1;
 
     set_variable("WarNing");
@@ -132,26 +128,24 @@ static void a_choice_may_be_in_any_letter_case(void **state)
     assert_refused(config_choice(NAME, choices, 0, &choice, &error), &error, "debug ", "one of");
 }
 
-static void a_long_list_of_choices_is_cut_in_the_error(void **state)
+static void a_long_list_of_choices_is_cut_in_the_error(void **)
 {
-    (void)state;
     static const char *const choices[] = {"a-choice-with-a-very-long-name-of-forty-bytes",
                                           "another-choice-with-a-very-long-name-of-it",
                                           "the-third-choice-with-a-very-long-name-too",
                                           "the-fourth-choice-with-a-very-long-name-ok",
                                           "the-fifth-choice-with-a-very-long-name-yes",
-                                          NULL};
-    struct error error = {0};
+                                          nullptr};
+    struct error error = {};
     int choice;
 
     set_variable("none");
     assert_refused(config_choice(NAME, choices, 0, &choice, &error), &error, "none", choices[0]);
 }
 
-static void an_error_shows_no_control_characters_of_the_value(void **state)
+static void an_error_shows_no_control_characters_of_the_value(void **)
 {
-    (void)state;
-    struct error error = {0};
+    struct error error = {};
     int64_t number;
 
     set_variable("\x1b[31m\xC2\x9B"
@@ -165,9 +159,8 @@ static void an_error_shows_no_control_characters_of_the_value(void **state)
     assert_refused(config_int(NAME, 0, 1, 0, &number, &error), &error, "hhhh", "from 0 to 1");
 }
 
-static void a_node_id_has_1_to_64_plain_characters(void **state)
+static void a_node_id_has_1_to_64_plain_characters(void **)
 {
-    (void)state;
     char longest[] = "0123456789012345678901234567890123456789012345678901234567890123x";
 
     assert_int_equal(sizeof longest - 1, 65);
@@ -176,27 +169,27 @@ static void a_node_id_has_1_to_64_plain_characters(void **state)
     assert_true(config_is_node_id(TEXT("n")));
     assert_true(config_is_node_id(TEXT("Kv.node_1-b")));
     assert_false(config_is_node_id(TEXT("")));
-    assert_false(config_is_node_id((struct text){0}));
+    assert_false(config_is_node_id((struct text){}));
 
     for (int c = 0; c < 256; c++) {
         char id[] = {'a', (char)c};
-        bool allowed = c < 128 && c > 0 &&
-                       strchr("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-", c) != NULL;
+        bool allowed =
+            c < 128 && c > 0 &&
+            strchr("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-", c) != nullptr;
         assert_int_equal(config_is_node_id((struct text){id, 2}), allowed);
     }
 }
 
-static void a_node_without_a_name_gets_a_valid_random_one(void **state)
+static void a_node_without_a_name_gets_a_valid_random_one(void **)
 {
-    (void)state;
     char first[65];
     char id[65];
     bool different = false;
 
-    set_variable(NULL);
-    assert_int_equal(config_node_id(NAME, first, NULL), 0);
+    set_variable(nullptr);
+    assert_int_equal(config_node_id(NAME, first, nullptr), 0);
     for (int i = 0; i < 20; i++) {
-        assert_int_equal(config_node_id(NAME, id, NULL), 0);
+        assert_int_equal(config_node_id(NAME, id, nullptr), 0);
         assert_int_equal(strlen(id), strlen("node-0000"));
         assert_int_equal(strncmp(id, "node-", 5), 0);
         assert_true(config_is_node_id(text_of(id)));
@@ -205,10 +198,9 @@ static void a_node_without_a_name_gets_a_valid_random_one(void **state)
     assert_true(different);
 }
 
-static void a_given_node_id_is_used_if_it_is_valid(void **state)
+static void a_given_node_id_is_used_if_it_is_valid(void **)
 {
-    (void)state;
-    struct error error = {0};
+    struct error error = {};
     char id[65];
     char longest[66];
 
@@ -234,14 +226,13 @@ static int read_members(const char *value, const char *self, struct text *member
     return config_members(NAME, text_of(self), members, count, error);
 }
 
-static void members_are_valid_names_that_include_this_node(void **state)
+static void members_are_valid_names_that_include_this_node(void **)
 {
-    (void)state;
     struct text members[CONFIG_MEMBERS_MAX];
     struct error error;
     size_t count = 9;
 
-    assert_int_equal(read_members(NULL, "node1", members, &count, &error), 0);
+    assert_int_equal(read_members(nullptr, "node1", members, &count, &error), 0);
     assert_int_equal(count, 0);
     assert_int_equal(read_members("node2,node1", "node1", members, &count, &error), 0);
     assert_int_equal(count, 2);

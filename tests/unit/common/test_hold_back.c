@@ -34,10 +34,9 @@ static void take(struct hold_back *held, int64_t seq)
     message_unref(message);
 }
 
-static void early_messages_wait_for_their_turn(void **state)
+static void early_messages_wait_for_their_turn(void **)
 {
-    (void)state;
-    struct hold_back held = {0};
+    struct hold_back held = {};
 
     assert_true(put(&held, 3, 1));
     assert_true(put(&held, 2, 1));
@@ -49,10 +48,9 @@ static void early_messages_wait_for_their_turn(void **state)
     }
 }
 
-static void late_and_duplicate_messages_are_refused(void **state)
+static void late_and_duplicate_messages_are_refused(void **)
 {
-    (void)state;
-    struct hold_back held = {0};
+    struct hold_back held = {};
 
     assert_false(put(&held, 4, 5));
     assert_false(put(&held, 0, 1));
@@ -64,10 +62,9 @@ static void late_and_duplicate_messages_are_refused(void **state)
     hold_back_drop(&held, INT64_MAX);
 }
 
-static void a_message_beyond_the_window_is_refused(void **state)
+static void a_message_beyond_the_window_is_refused(void **)
 {
-    (void)state;
-    struct hold_back held = {0};
+    struct hold_back held = {};
     const int64_t far = INT64_MAX - HOLD_BACK_MAX;
 
     assert_true(put(&held, 10 + HOLD_BACK_MAX - 1, 10));
@@ -80,10 +77,9 @@ static void a_message_beyond_the_window_is_refused(void **state)
     hold_back_drop(&held, INT64_MAX);
 }
 
-static void a_full_window_returns_all_messages_in_order(void **state)
+static void a_full_window_returns_all_messages_in_order(void **)
 {
-    (void)state;
-    struct hold_back held = {0};
+    struct hold_back held = {};
     const int64_t first = HOLD_BACK_MAX - 5; /* the window then wraps around the end of the array */
 
     for (int64_t ahead = HOLD_BACK_MAX - 1; ahead >= 0; ahead--) {
@@ -95,10 +91,9 @@ static void a_full_window_returns_all_messages_in_order(void **state)
     assert_int_equal(hold_back_first(&held, first), first);
 }
 
-static void the_first_is_the_lowest_stored_seq(void **state)
+static void the_first_is_the_lowest_stored_seq(void **)
 {
-    (void)state;
-    struct hold_back held = {0};
+    struct hold_back held = {};
 
     assert_int_equal(hold_back_first(&held, 9), 9);
     assert_true(put(&held, 30, 9));
@@ -110,10 +105,9 @@ static void the_first_is_the_lowest_stored_seq(void **state)
     assert_int_equal(hold_back_first(&held, 9), 9);
 }
 
-static void dropping_removes_only_the_messages_up_to_a_seq(void **state)
+static void dropping_removes_only_the_messages_up_to_a_seq(void **)
 {
-    (void)state;
-    struct hold_back held = {0};
+    struct hold_back held = {};
 
     for (int64_t seq = 2; seq <= 9; seq++) {
         assert_true(put(&held, seq, 1));

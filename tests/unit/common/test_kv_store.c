@@ -23,16 +23,15 @@ static void set(struct kv_store *store, struct text key, struct text value)
 
 static void assert_snapshot(struct kv_store *store, struct text wanted)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     kv_store_snapshot(store, &out);
     assert_text_equal(buffer_text(&out), wanted);
     buffer_free(&out);
 }
 
-static void an_empty_store_returns_null(void **state)
+static void an_empty_store_returns_null(void **)
 {
-    (void)state;
-    struct kv_store store = {0};
+    struct kv_store store = {};
 
     assert_int_equal(kv_store_count(&store), 0);
     assert_text_equal(kv_store_get(&store, TEXT("x")), TEXT("null"));
@@ -41,13 +40,12 @@ static void an_empty_store_returns_null(void **state)
     kv_store_free(&store);
 }
 
-static void every_command_gets_a_local_order_and_only_set_changes_the_store(void **state)
+static void every_command_gets_a_local_order_and_only_set_changes_the_store(void **)
 {
-    (void)state;
-    struct kv_store store = {0};
+    struct kv_store store = {};
 
     assert_int_equal(apply(&store, COMMAND_GET, TEXT("x"), TEXT("null")), 1);
-    assert_int_equal(apply(&store, COMMAND_PRINT, (struct text){0}, TEXT("null")), 2);
+    assert_int_equal(apply(&store, COMMAND_PRINT, (struct text){}, TEXT("null")), 2);
     assert_int_equal(kv_store_count(&store), 0);
     assert_int_equal(apply(&store, COMMAND_SET, TEXT("x"), TEXT("1")), 3);
     assert_int_equal(apply(&store, COMMAND_GET, TEXT("x"), TEXT("2")), 4);
@@ -56,10 +54,9 @@ static void every_command_gets_a_local_order_and_only_set_changes_the_store(void
     kv_store_free(&store);
 }
 
-static void a_set_replaces_a_value_of_any_length(void **state)
+static void a_set_replaces_a_value_of_any_length(void **)
 {
-    (void)state;
-    struct kv_store store = {0};
+    struct kv_store store = {};
 
     set(&store, TEXT("x"), TEXT("\"first\""));
     set(&store, TEXT("x"), TEXT("[1,2,3,4,5,6,7,8,9]"));
@@ -72,10 +69,9 @@ static void a_set_replaces_a_value_of_any_length(void **state)
     kv_store_free(&store);
 }
 
-static void keys_are_compared_in_their_whole_length(void **state)
+static void keys_are_compared_in_their_whole_length(void **)
 {
-    (void)state;
-    struct kv_store store = {0};
+    struct kv_store store = {};
     char longest[MESSAGE_KEY_MAX];
 
     memset(longest, 'k', sizeof longest);
@@ -91,10 +87,9 @@ static void keys_are_compared_in_their_whole_length(void **state)
     kv_store_free(&store);
 }
 
-static void a_snapshot_has_its_keys_in_bytewise_order(void **state)
+static void a_snapshot_has_its_keys_in_bytewise_order(void **)
 {
-    (void)state;
-    struct kv_store store = {0};
+    struct kv_store store = {};
 
     set(&store, TEXT("é"), TEXT("1"));
     set(&store, TEXT("z"), TEXT("2"));
@@ -110,11 +105,10 @@ static void a_snapshot_has_its_keys_in_bytewise_order(void **state)
     kv_store_free(&store);
 }
 
-static void a_snapshot_is_appended_and_does_not_change_the_store(void **state)
+static void a_snapshot_is_appended_and_does_not_change_the_store(void **)
 {
-    (void)state;
-    struct kv_store store = {0};
-    struct buffer out = {0};
+    struct kv_store store = {};
+    struct buffer out = {};
 
     set(&store, TEXT("b"), TEXT("1"));
     buffer_add_string(&out, "before ");
@@ -132,7 +126,7 @@ static void fill_in_some_order(struct kv_store *store, unsigned count, uint64_t 
 {
     struct random random = {seed};
     unsigned order[512];
-    struct buffer ignored = {0};
+    struct buffer ignored = {};
 
     for (unsigned i = 0; i < count; i++) {
         unsigned other = (unsigned)random_below(&random, i + 1);
@@ -140,8 +134,8 @@ static void fill_in_some_order(struct kv_store *store, unsigned count, uint64_t 
         order[other] = i;
     }
     for (unsigned i = 0; i < count; i++) {
-        struct buffer key = {0};
-        struct buffer value = {0};
+        struct buffer key = {};
+        struct buffer value = {};
         buffer_add_format(&key, "key %u", order[i]);
         buffer_add_format(&value, "{\"n\":%u}", order[i]);
         if (random_below(&random, 2) == 0) {
@@ -157,16 +151,15 @@ static void fill_in_some_order(struct kv_store *store, unsigned count, uint64_t 
     buffer_free(&ignored);
 }
 
-static void the_order_of_insertion_does_not_affect_the_snapshot(void **state)
+static void the_order_of_insertion_does_not_affect_the_snapshot(void **)
 {
-    (void)state;
-    struct kv_store first = {0};
-    struct buffer wanted = {0};
+    struct kv_store first = {};
+    struct buffer wanted = {};
 
     fill_in_some_order(&first, 512, 0);
     kv_store_snapshot(&first, &wanted);
     for (uint64_t seed = 1; seed < 20; seed++) {
-        struct kv_store other = {0};
+        struct kv_store other = {};
         fill_in_some_order(&other, 512, seed);
         assert_snapshot(&other, buffer_text(&wanted));
         kv_store_free(&other);
@@ -177,40 +170,38 @@ static void the_order_of_insertion_does_not_affect_the_snapshot(void **state)
 
 static void set_from_wire(struct kv_store *store, const char *value)
 {
-    struct buffer wire = {0};
+    struct buffer wire = {};
     buffer_add_format(&wire,
                       "{\"value\":%s,\"command_type\":\"SET\",\"key\":\"k\",\"sender_id\":\"node1\","
                       "\"message_uuid\":\"5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10\"}",
                       value);
-    struct message *message = message_decode(buffer_text(&wire), MESSAGE_DATAGRAM_MAX, NULL);
+    struct message *message = message_decode(buffer_text(&wire), MESSAGE_DATAGRAM_MAX, nullptr);
     assert_non_null(message);
     kv_store_apply(store, message);
     message_unref(message);
     buffer_free(&wire);
 }
 
-static void the_order_of_nested_members_does_not_affect_the_snapshot(void **state)
+static void the_order_of_nested_members_does_not_affect_the_snapshot(void **)
 {
-    (void)state;
     static const char *const same[] = {
         "{\"a\":1,\"a b\":[{\"x\":null,\"y\":\"\\u00e9\"}],\"c\":{}}",
         "{ \"c\" : {} , \"a b\" : [ { \"y\" : \"é\" , \"x\" : null } ] , \"a\" : 1 }",
         "{\"a b\":[{\"x\":7,\"y\":\"\\u00E9\",\"x\":null}],\"a\":2,\"c\":{ },\"\\u0061\":1}",
     };
     for (size_t i = 0; i < COUNT_OF(same); i++) {
-        struct kv_store store = {0};
+        struct kv_store store = {};
         set_from_wire(&store, same[i]);
         assert_snapshot(&store, TEXT("{\"k\":{\"a\":1,\"a b\":[{\"x\":null,\"y\":\"é\"}],\"c\":{}}}"));
         kv_store_free(&store);
     }
 }
 
-static void a_snapshot_is_canonical_json_without_control_characters(void **state)
+static void a_snapshot_is_canonical_json_without_control_characters(void **)
 {
-    (void)state;
-    struct kv_store store = {0};
-    struct buffer line = {0};
-    struct json_object object = {0};
+    struct kv_store store = {};
+    struct buffer line = {};
+    struct json_object object = {};
 
     fill_in_some_order(&store, 100, 3);
     set(&store, TEXT("\xC2\x9B\n"), TEXT("\"\\u0000\""));
@@ -218,7 +209,7 @@ static void a_snapshot_is_canonical_json_without_control_characters(void **state
     kv_store_snapshot(&store, &line);
     buffer_add_char(&line, '}');
     assert_false(text_has_control(buffer_text(&line)));
-    assert_int_equal(json_object_read(&object, buffer_text(&line), NULL), 0);
+    assert_int_equal(json_object_read(&object, buffer_text(&line), nullptr), 0);
 
     struct text snapshot = {line.bytes + strlen("{\"snapshot\":"), line.length - strlen("{\"snapshot\":}")};
     assert_text_equal(object.members[0].text, snapshot); /* the snapshot is in canonical form already */

@@ -21,9 +21,8 @@ static void write_one_of_each(struct log *log)
     log_end(log);
 }
 
-static void a_line_of_json_has_its_fields_in_the_order_of_the_calls(void **state)
+static void a_line_of_json_has_its_fields_in_the_order_of_the_calls(void **)
 {
-    (void)state;
     struct unit_log unit;
 
     unit_log_open(&unit, (struct log_options){NODE, .screen_json = true});
@@ -42,9 +41,8 @@ static const char *shown_line(struct unit_log *unit)
     return strchr(unit_log_flushed(unit), ' ') + 1;
 }
 
-static void quieter_levels_are_not_written_and_only_problems_show_theirs(void **state)
+static void quieter_levels_are_not_written_and_only_problems_show_theirs(void **)
 {
-    (void)state;
     static const char *const wanted[] = {" node1 e0\n", " node1 e1\n", " node1 e2      level=warning\n",
                                          " node1 e3      level=error\n"};
     static const char *const events[] = {"e0", "e1", "e2", "e3"};
@@ -60,15 +58,14 @@ static void quieter_levels_are_not_written_and_only_problems_show_theirs(void **
             }
         }
         for (enum log_level level = LOG_DEBUG; level <= LOG_ERROR; level++) {
-            assert_int_equal(strstr(unit_log_flushed(&unit), wanted[level]) != NULL, level >= quietest);
+            assert_int_equal(strstr(unit_log_flushed(&unit), wanted[level]) != nullptr, level >= quietest);
         }
         unit_log_close(&unit);
     }
 }
 
-static void a_text_is_quoted_if_it_could_be_misread(void **state)
+static void a_text_is_quoted_if_it_could_be_misread(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *shown;
     } cases[] = {{"x", "x"},
@@ -102,11 +99,10 @@ static void a_text_is_quoted_if_it_could_be_misread(void **state)
     }
 }
 
-static void a_json_line_stays_one_valid_line_with_any_field(void **state)
+static void a_json_line_stays_one_valid_line_with_any_field(void **)
 {
-    (void)state;
     struct unit_log unit;
-    struct json_object object = {0};
+    struct json_object object = {};
     struct text all = TEXT("\0\x01\n\r\t\"\\/\x7F\xC2\x85 é😀 \xE2\x80\xA8 {\"ts\":\"x\"}");
 
     unit_log_open(&unit, (struct log_options){NODE, .screen_json = true});
@@ -120,7 +116,7 @@ static void a_json_line_stays_one_valid_line_with_any_field(void **state)
 
     line.length--;
     assert_false(text_has_control(line));
-    assert_int_equal(json_object_read(&object, line, NULL), 0);
+    assert_int_equal(json_object_read(&object, line, nullptr), 0);
     assert_int_equal(object.count, 7);
     assert_text_equal(json_object_get(&object, "a")->text, all);
     assert_text_equal(json_object_get(&object, "b")->text, all);
@@ -128,9 +124,8 @@ static void a_json_line_stays_one_valid_line_with_any_field(void **state)
     unit_log_close(&unit);
 }
 
-static void the_screen_gets_colour_and_the_file_does_not(void **state)
+static void the_screen_gets_colour_and_the_file_does_not(void **)
 {
-    (void)state;
     struct unit_log unit;
     FILE *file = tmpfile();
     char path[64];
@@ -151,9 +146,8 @@ static void the_screen_gets_colour_and_the_file_does_not(void **state)
     fclose(file);
 }
 
-static void a_sentence_is_cut_and_made_printable(void **state)
+static void a_sentence_is_cut_and_made_printable(void **)
 {
-    (void)state;
     struct unit_log unit;
     char huge[3000];
 
@@ -169,12 +163,11 @@ static void a_sentence_is_cut_and_made_printable(void **state)
     unit_log_close(&unit);
 }
 
-static void a_log_without_screen_and_file_begins_no_line(void **state)
+static void a_log_without_screen_and_file_begins_no_line(void **)
 {
-    (void)state;
     struct log log;
 
-    assert_int_equal(log_open(&log, &(struct log_options){NODE, .screen = -1}, NULL), 0);
+    assert_int_equal(log_open(&log, &(struct log_options){NODE, .screen = -1}, nullptr), 0);
     assert_false(log_begin(&log, LOG_ERROR, "event"));
     log_say(&log, LOG_ERROR, "event", "is not written");
     log_flush(&log);
@@ -182,11 +175,10 @@ static void a_log_without_screen_and_file_begins_no_line(void **state)
     assert_false(log_begin(&log, LOG_ERROR, "after the end"));
 }
 
-static void options_are_read_from_the_environment(void **state)
+static void options_are_read_from_the_environment(void **)
 {
-    (void)state;
     struct log_options options;
-    struct error error = {0};
+    struct error error = {};
 
     unsetenv("LOG_LEVEL");
     unsetenv("LOG_FORMAT");
@@ -227,9 +219,8 @@ static void options_are_read_from_the_environment(void **state)
     assert_non_null(strstr(error.text, "LOG_FORMAT is \"xml\": it must be one of text, json, short"));
 }
 
-static void only_a_terminal_shows_the_steps_of_a_write_by_default(void **state)
+static void only_a_terminal_shows_the_steps_of_a_write_by_default(void **)
 {
-    (void)state;
     struct unit_log unit;
 
     unit_log_open(&unit, (struct log_options){NODE, .level = LOG_INFO, .is_interactive = true});

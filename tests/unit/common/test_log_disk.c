@@ -31,15 +31,14 @@ static void scratch_close(struct scratch *scratch)
 static size_t occurrences(const char *text, const char *needle)
 {
     size_t found = 0;
-    for (const char *at = text; (at = strstr(at, needle)) != NULL; at++) {
+    for (const char *at = text; (at = strstr(at, needle)) != nullptr; at++) {
         found++;
     }
     return found;
 }
 
-static void lines_are_gathered_until_a_flush(void **state)
+static void lines_are_gathered_until_a_flush(void **)
 {
-    (void)state;
     struct unit_log unit;
 
     unit_log_open(&unit, (struct log_options){.node = "node1"});
@@ -52,9 +51,8 @@ static void lines_are_gathered_until_a_flush(void **state)
     unit_log_close(&unit);
 }
 
-static void an_error_flushes_the_log(void **state)
+static void an_error_flushes_the_log(void **)
 {
-    (void)state;
     struct unit_log unit;
     struct scratch file;
 
@@ -73,9 +71,8 @@ static void an_error_flushes_the_log(void **state)
     scratch_close(&file);
 }
 
-static void a_flood_is_written_before_it_fills_the_memory(void **state)
+static void a_flood_is_written_before_it_fills_the_memory(void **)
 {
-    (void)state;
     struct unit_log unit;
     char hundred[101];
 
@@ -90,16 +87,15 @@ static void a_flood_is_written_before_it_fills_the_memory(void **state)
     unit_log_close(&unit);
 }
 
-static void closing_flushes_the_log_and_the_next_run_appends(void **state)
+static void closing_flushes_the_log_and_the_next_run_appends(void **)
 {
-    (void)state;
     struct scratch file;
 
     scratch_open(&file);
     for (int run = 0; run < 2; run++) {
         struct log log;
         struct log_options options = {.node = "node1", .screen = -1, .file = file.path};
-        assert_int_equal(log_open(&log, &options, NULL), 0);
+        assert_int_equal(log_open(&log, &options, nullptr), 0);
         log_say(&log, LOG_INFO, "event", "run %d", run);
         log_close(&log);
     }
@@ -111,16 +107,15 @@ static void closing_flushes_the_log_and_the_next_run_appends(void **state)
     scratch_close(&file);
 }
 
-static void a_line_that_a_crash_cut_is_closed_before_the_next_run_writes(void **state)
+static void a_line_that_a_crash_cut_is_closed_before_the_next_run_writes(void **)
 {
-    (void)state;
     struct scratch file;
     struct log log;
 
     scratch_open(&file);
     assert_int_equal(write(file.descriptor, "{\"ts\":\"20", 9), 9);
     struct log_options options = {.node = "node1", .screen = -1, .file = file.path};
-    assert_int_equal(log_open(&log, &options, NULL), 0);
+    assert_int_equal(log_open(&log, &options, nullptr), 0);
 
     log_say(&log, LOG_INFO, "event", "the next run");
     log_close(&log);
@@ -142,23 +137,22 @@ static void read_numbers(const char *path, int *number)
     char *content = unit_read_all(descriptor);
     close(descriptor);
     assert_in_range(strlen(content), 1, BOUND + 512);
-    for (char *line = strtok(content, "\n"); line != NULL; line = strtok(NULL, "\n")) {
+    for (char *line = strtok(content, "\n"); line != nullptr; line = strtok(nullptr, "\n")) {
         const char *found = strstr(line, "number ");
-        if (found == NULL) {
+        if (found == nullptr) {
             assert_non_null(strstr(line, "\"event\":\"rotate\",\"before\":\"ordem-"));
             assert_non_null(strstr(line, ".1\"}"));
             continue;
         }
-        int next = (int)strtol(found + strlen("number "), NULL, 10);
+        int next = (int)strtol(found + strlen("number "), nullptr, 10);
         assert_true(*number < 0 || next == *number + 1);
         *number = next;
     }
     free(content);
 }
 
-static void a_full_file_is_rotated(void **state)
+static void a_full_file_is_rotated(void **)
 {
-    (void)state;
     struct scratch file;
     struct log logs[2]; /* two processes may write to one file */
     char old[80];
@@ -168,7 +162,7 @@ static void a_full_file_is_rotated(void **state)
     snprintf(old, sizeof old, "%s.1", file.path);
     struct log_options options = {.node = "node1", .screen = -1, .file = file.path, .file_max = BOUND};
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(log_open(&logs[i], &options, NULL), 0);
+        assert_int_equal(log_open(&logs[i], &options, nullptr), 0);
     }
 
     for (int i = 0; i < 1000; i++) {
@@ -185,16 +179,15 @@ static void a_full_file_is_rotated(void **state)
     scratch_close(&file);
 }
 
-static void a_pipe_receives_the_lines_of_the_screen(void **state)
+static void a_pipe_receives_the_lines_of_the_screen(void **)
 {
-    (void)state;
     struct log log;
     int ends[2];
     char line[256];
 
     assert_int_equal(pipe(ends), 0);
     struct log_options options = {.node = "node1", .screen = ends[1], .screen_json = true};
-    assert_int_equal(log_open(&log, &options, NULL), 0);
+    assert_int_equal(log_open(&log, &options, nullptr), 0);
 
     log_say(&log, LOG_INFO, "event", "through a pipe");
     log_close(&log);
@@ -209,10 +202,9 @@ static void a_pipe_receives_the_lines_of_the_screen(void **state)
     close(ends[0]);
 }
 
-static void a_file_that_cannot_be_opened_is_named_and_the_screen_still_works(void **state)
+static void a_file_that_cannot_be_opened_is_named_and_the_screen_still_works(void **)
 {
-    (void)state;
-    struct error error = {0};
+    struct error error = {};
     struct log log;
     FILE *screen = tmpfile();
     struct log_options options = {.node = "node1", .screen = fileno(screen), .file = "/dev/null/log.jsonl"};
@@ -227,9 +219,8 @@ static void a_file_that_cannot_be_opened_is_named_and_the_screen_still_works(voi
     fclose(screen);
 }
 
-static void a_full_disk_is_reported_once_and_the_screen_still_works(void **state)
+static void a_full_disk_is_reported_once_and_the_screen_still_works(void **)
 {
-    (void)state;
     struct unit_log unit;
 
     unit_log_open(&unit, (struct log_options){.node = "node1", .file = "/dev/full"});
@@ -258,22 +249,22 @@ static void limit_files(rlim_t bytes)
  * the reported gaps. A gap report that lacked only its line break appears twice. */
 static void read_back(char *content, size_t *whole, size_t *reported_lost)
 {
-    struct json_object object = {0};
+    struct json_object object = {};
     size_t length = strlen(content);
     size_t last_gap = 0;
 
     *whole = *reported_lost = 0;
     assert_true(length > 0 && content[length - 1] == '\n');
-    for (char *line = strtok(content, "\n"); line != NULL; line = strtok(NULL, "\n")) {
-        if (json_object_read(&object, text_of(line), NULL) != 0) {
+    for (char *line = strtok(content, "\n"); line != nullptr; line = strtok(nullptr, "\n")) {
+        if (json_object_read(&object, text_of(line), nullptr) != 0) {
             continue;
         }
         const struct json_member *lines = json_object_get(&object, "lines");
-        if (lines != NULL) {
+        if (lines != nullptr) {
             assert_text_equal(json_object_get(&object, "fault")->text, TEXT("log_gap"));
             char digits[24];
             snprintf(digits, sizeof digits, "%.*s", (int)lines->text.length, lines->text.bytes);
-            last_gap = strtoul(digits, NULL, 10);
+            last_gap = strtoul(digits, nullptr, 10);
         } else {
             ++*whole;
             *reported_lost += last_gap;
@@ -295,7 +286,7 @@ static void fill_up_and_make_room(rlim_t room, size_t *written, char **content)
     scratch_open(&file);
     assert_int_equal(pipe(ends), 0);
     struct log_options options = {.node = "node1", .screen = ends[1], .file = file.path};
-    log_open(&log, &options, NULL);
+    log_open(&log, &options, nullptr);
 
     for (int i = 0; i < 10; i++) {
         limit_files(room);
@@ -325,9 +316,8 @@ static void fill_up_and_make_room(rlim_t room, size_t *written, char **content)
     scratch_close(&file);
 }
 
-static void every_line_lost_on_a_full_disk_is_reported(void **state)
+static void every_line_lost_on_a_full_disk_is_reported(void **)
 {
-    (void)state;
     void (*before)(int) = signal(SIGXFSZ, SIG_IGN);
 
     for (rlim_t room = 0; room < 1200; room += 3) {

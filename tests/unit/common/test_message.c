@@ -21,13 +21,14 @@ static const struct {
             {"timestamp", "1763689000.25"},
             {"seq", "7"}};
 
-/* Writes a valid message in which the field `name` is replaced by `json`, or is missing if that is NULL. */
+/* Writes a valid message in which the field `name` is replaced by `json`, or is missing if that is nullptr.
+ */
 static void write_with(struct buffer *out, const char *name, const char *json)
 {
     buffer_clear(out);
     for (size_t i = 0; i < COUNT_OF(good); i++) {
         const char *value = strcmp(good[i].name, name) == 0 ? json : good[i].json;
-        if (value != NULL) {
+        if (value != nullptr) {
             buffer_add_format(out, "%s\"%s\":%s", out->length == 0 ? "{" : ",", good[i].name, value);
         }
     }
@@ -36,10 +37,10 @@ static void write_with(struct buffer *out, const char *name, const char *json)
 
 static struct message *decode(struct text wire, struct error *error)
 {
-    *error = (struct error){0};
+    *error = (struct error){};
     struct message *message = message_decode(wire, MESSAGE_STREAM_MAX, error);
-    assert_int_equal(message == NULL, error->code != ERROR_NONE);
-    if (message == NULL) {
+    assert_int_equal(message == nullptr, error->code != ERROR_NONE);
+    if (message == nullptr) {
         assert_true(error->text[0] != '\0');
         assert_true(text_is_utf8(text_of(error->text)));
         assert_false(text_has_control(text_of(error->text)));
@@ -52,11 +53,11 @@ static struct message *decode(struct text wire, struct error *error)
 /* Decodes the message of write_with, which must be valid. The caller releases it. */
 static struct message *decode_with(const char *name, const char *json)
 {
-    struct buffer wire = {0};
+    struct buffer wire = {};
     struct error error;
     write_with(&wire, name, json);
     struct message *message = decode(buffer_text(&wire), &error);
-    if (message == NULL) {
+    if (message == nullptr) {
         fail_msg("%s: %s: %s", name, json, error.text);
     }
     buffer_free(&wire);
@@ -71,12 +72,12 @@ static void assert_accepted(const char *name, const char *json)
 /* The error message must contain `sentence`. */
 static void assert_refused_saying(const char *name, const char *json, int code, const char *sentence)
 {
-    struct buffer wire = {0};
+    struct buffer wire = {};
     struct error error;
     write_with(&wire, name, json);
     struct message *message = decode(buffer_text(&wire), &error);
     buffer_free(&wire);
-    if (message != NULL || error.code != code || strstr(error.text, sentence) == NULL) {
+    if (message != nullptr || error.code != code || strstr(error.text, sentence) == nullptr) {
         fail_msg("%s: %s gives %s: %s", name, json, error_name(error.code), error.text);
     }
 }
@@ -87,10 +88,9 @@ static void assert_refused(const char *name, const char *json, int code)
     assert_refused_saying(name, json, code, name);
 }
 
-static void a_good_message_has_all_its_fields(void **state)
+static void a_good_message_has_all_its_fields(void **)
 {
-    (void)state;
-    struct message *message = decode_with("", NULL);
+    struct message *message = decode_with("", nullptr);
 
     assert_int_equal(message->command_type, COMMAND_SET);
     assert_text_equal(message->key, TEXT("x"));
@@ -102,9 +102,8 @@ static void a_good_message_has_all_its_fields(void **state)
     message_unref(message);
 }
 
-static void the_three_commands_are_known_by_their_exact_names(void **state)
+static void the_three_commands_are_known_by_their_exact_names(void **)
 {
-    (void)state;
     assert_accepted("command_type", "\"GET\"");
     assert_accepted("command_type", "\"\\u0053ET\"");
     assert_refused("command_type", "\"set\"", ERROR_FIELD_VALUE);
@@ -115,19 +114,17 @@ static void the_three_commands_are_known_by_their_exact_names(void **state)
     assert_refused("command_type", "\"\\u001b[2J\\u009b2J ééééééééééééééééééééééééé\"", ERROR_FIELD_VALUE);
 }
 
-static void a_required_field_may_be_neither_absent_nor_null(void **state)
+static void a_required_field_may_be_neither_absent_nor_null(void **)
 {
-    (void)state;
     static const char *const required[] = {"command_type", "key", "sender_id", "message_uuid"};
     for (size_t i = 0; i < COUNT_OF(required); i++) {
-        assert_refused(required[i], NULL, ERROR_FIELD_MISSING);
+        assert_refused(required[i], nullptr, ERROR_FIELD_MISSING);
         assert_refused(required[i], "null", ERROR_FIELD_MISSING);
     }
 }
 
-static void a_field_of_another_type_is_refused_by_its_name(void **state)
+static void a_field_of_another_type_is_refused_by_its_name(void **)
 {
-    (void)state;
     static const char *const values[] = {"true", "1", "1.5", "\"1\"", "[]", "[\"SET\"]", "{}", "{\"a\":1}"};
     for (size_t i = 0; i < COUNT_OF(good); i++) {
         if (strcmp(good[i].name, "value") == 0) {
@@ -142,11 +139,10 @@ static void a_field_of_another_type_is_refused_by_its_name(void **state)
     }
 }
 
-static void an_optional_field_may_be_absent_or_null(void **state)
+static void an_optional_field_may_be_absent_or_null(void **)
 {
-    (void)state;
     for (int absent = 0; absent < 2; absent++) {
-        const char *json = absent ? NULL : "null";
+        const char *json = absent ? nullptr : "null";
         struct message *message = decode_with("seq", json);
         assert_true(message->seq == MESSAGE_NO_SEQ);
         message_unref(message);
@@ -159,9 +155,8 @@ static void an_optional_field_may_be_absent_or_null(void **state)
     }
 }
 
-static void unknown_fields_are_ignored(void **state)
+static void unknown_fields_are_ignored(void **)
 {
-    (void)state;
     struct error error;
     struct message *message =
         decode(TEXT("{\"seq2\":{\"seq\":1},\"Key\":3,\"command_type\":\"GET\",\"\":null,"
@@ -176,9 +171,8 @@ static void unknown_fields_are_ignored(void **state)
     message_unref(message);
 }
 
-static void the_last_of_two_equal_fields_wins(void **state)
+static void the_last_of_two_equal_fields_wins(void **)
 {
-    (void)state;
     struct error error;
     struct message *message = decode(TEXT("{\"command_type\":1,\"key\":\"a\",\"sender_id\":\"n\",\"seq\":-1,"
                                           "\"message_uuid\":\"" A_UUID "\",\"command_type\":\"SET\","
@@ -202,9 +196,8 @@ static const char *long_string(size_t length, const char *tail)
     return json;
 }
 
-static void names_have_1_to_256_bytes(void **state)
+static void names_have_1_to_256_bytes(void **)
 {
-    (void)state;
     static const char *const names[] = {"key", "sender_id"};
     for (size_t i = 0; i < 2; i++) {
         assert_refused(names[i], "\"\"", ERROR_FIELD_VALUE);
@@ -216,9 +209,8 @@ static void names_have_1_to_256_bytes(void **state)
     }
 }
 
-static void names_hold_no_control_characters(void **state)
+static void names_hold_no_control_characters(void **)
 {
-    (void)state;
     static const char *const names[] = {"key", "sender_id"};
     for (size_t i = 0; i < 2; i++) {
         for (unsigned point = 0; point < 0x100; point++) {
@@ -237,9 +229,8 @@ static void names_hold_no_control_characters(void **state)
     }
 }
 
-static void a_uuid_has_its_form_and_any_version(void **state)
+static void a_uuid_has_its_form_and_any_version(void **)
 {
-    (void)state;
     assert_accepted("message_uuid", "\"5F1D7A70-9F0D-1A43-FB2B-0F2F7A8B9D10\"");
     assert_refused("message_uuid", "\"\"", ERROR_FIELD_VALUE);
     assert_refused("message_uuid", "\"5f1d7a709f0d4a43bb2b0f2f7a8b9d10\"", ERROR_FIELD_VALUE);
@@ -247,9 +238,8 @@ static void a_uuid_has_its_form_and_any_version(void **state)
     assert_refused("message_uuid", "\"" A_UUID "\\u0000\"", ERROR_FIELD_VALUE);
 }
 
-static void a_value_is_kept_canonical_and_digit_for_digit(void **state)
+static void a_value_is_kept_canonical_and_digit_for_digit(void **)
 {
-    (void)state;
     static const struct {
         const char *sent, *canonical;
     } values[] = {
@@ -268,9 +258,8 @@ static void a_value_is_kept_canonical_and_digit_for_digit(void **state)
     }
 }
 
-static void a_seq_is_a_whole_number_from_0_to_the_largest(void **state)
+static void a_seq_is_a_whole_number_from_0_to_the_largest(void **)
 {
-    (void)state;
     static const char *const wrong[] = {"-1",
                                         "-0",
                                         "1.0",
@@ -298,9 +287,8 @@ static void a_seq_is_a_whole_number_from_0_to_the_largest(void **state)
     }
 }
 
-static void a_timestamp_is_a_finite_number(void **state)
+static void a_timestamp_is_a_finite_number(void **)
 {
-    (void)state;
     assert_refused("timestamp", "1e999", ERROR_FIELD_VALUE);
     assert_refused("timestamp", "-1e999", ERROR_FIELD_VALUE);
     assert_refused_saying("timestamp", "NaN", ERROR_NOT_JSON, "JSON");
@@ -316,12 +304,11 @@ static void a_timestamp_is_a_finite_number(void **state)
     assert_refused("timestamp", "1763689000.1234567890123456789012", ERROR_FIELD_VALUE);
 }
 
-static void print_needs_no_key_and_keeps_none(void **state)
+static void print_needs_no_key_and_keeps_none(void **)
 {
-    (void)state;
     static const char *const keys[] = {"", ",\"key\":null", ",\"key\":\"meaningless\""};
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
-        struct buffer wire = {0};
+        struct buffer wire = {};
         struct error error;
         buffer_add_format(&wire, "{\"command_type\":\"PRINT\",\"sender_id\":\"n\",\"message_uuid\":\"%s\"%s}",
                           A_UUID, keys[i]);

@@ -14,16 +14,16 @@
 
 static struct message *decode(struct text wire)
 {
-    struct error error = {0};
+    struct error error = {};
     struct message *message = message_decode(wire, MESSAGE_STREAM_MAX, &error);
-    assert_int_equal(message == NULL, error.code != ERROR_NONE);
+    assert_int_equal(message == nullptr, error.code != ERROR_NONE);
     return message;
 }
 
 static void assert_same(const struct message *a, const struct message *b)
 {
     assert_int_equal(a->command_type, b->command_type);
-    assert_int_equal(a->key.bytes == NULL, b->key.bytes == NULL);
+    assert_int_equal(a->key.bytes == nullptr, b->key.bytes == nullptr);
     assert_text_equal(a->key, b->key);
     assert_text_equal(a->value, b->value);
     assert_text_equal(a->sender_id, b->sender_id);
@@ -36,10 +36,10 @@ static void assert_same(const struct message *a, const struct message *b)
 /* A message must survive a round trip, and encode to the same bytes afterwards. */
 static void assert_round_trip(const struct message *message)
 {
-    struct buffer first = {0};
-    struct buffer second = {0};
+    struct buffer first = {};
+    struct buffer second = {};
     message_encode(message, &first);
-    struct message *again = message_decode(buffer_text(&first), SIZE_MAX, NULL);
+    struct message *again = message_decode(buffer_text(&first), SIZE_MAX, nullptr);
     assert_non_null(again);
     assert_same(message, again);
     message_encode(again, &second);
@@ -49,10 +49,9 @@ static void assert_round_trip(const struct message *message)
     buffer_free(&second);
 }
 
-static void a_message_is_encoded_as_the_wire_format_says(void **state)
+static void a_message_is_encoded_as_the_wire_format_says(void **)
 {
-    (void)state;
-    struct buffer out = {0};
+    struct buffer out = {};
     struct message *message = decode(TEXT(WIRE));
 
     buffer_add_string(&out, "before");
@@ -63,10 +62,9 @@ static void a_message_is_encoded_as_the_wire_format_says(void **state)
     buffer_free(&out);
 }
 
-static void a_missing_key_is_written_as_null_and_a_missing_seq_is_omitted(void **state)
+static void a_missing_key_is_written_as_null_and_a_missing_seq_is_omitted(void **)
 {
-    (void)state;
-    struct buffer out = {0};
+    struct buffer out = {};
     struct message *message = message_new(&(struct message){.command_type = COMMAND_PRINT,
                                                             .value = TEXT("null"),
                                                             .sender_id = TEXT("n"),
@@ -81,10 +79,9 @@ static void a_missing_key_is_written_as_null_and_a_missing_seq_is_omitted(void *
     buffer_free(&out);
 }
 
-static void only_a_command_on_its_way_to_the_sequencer_has_after(void **state)
+static void only_a_command_on_its_way_to_the_sequencer_has_after(void **)
 {
-    (void)state;
-    struct buffer out = {0};
+    struct buffer out = {};
     int length = (int)sizeof WIRE - 2;
     const char *wire = STRING_OF("%.*s,\"after\":41}", length, WIRE);
     struct message *command = decode(text_of(wire));
@@ -118,14 +115,13 @@ static void write_long(struct buffer *out, size_t length)
     buffer_add_string(out, "\"}");
 }
 
-static void a_message_may_be_as_long_as_its_limit(void **state)
+static void a_message_may_be_as_long_as_its_limit(void **)
 {
-    (void)state;
     static const size_t limits[] = {MESSAGE_DATAGRAM_MAX, MESSAGE_STREAM_MAX};
-    struct buffer wire = {0};
+    struct buffer wire = {};
 
     for (size_t i = 0; i < 2; i++) {
-        struct error error = {0};
+        struct error error = {};
         write_long(&wire, limits[i]);
         assert_int_equal(wire.length, limits[i]);
         struct message *message = message_decode(buffer_text(&wire), limits[i], &error);
@@ -135,7 +131,7 @@ static void a_message_may_be_as_long_as_its_limit(void **state)
         write_long(&wire, limits[i] + 1);
         assert_null(message_decode(buffer_text(&wire), limits[i], &error));
         assert_int_equal(error.code, ERROR_TOO_LONG);
-        assert_null(message_decode(buffer_text(&wire), limits[i], NULL));
+        assert_null(message_decode(buffer_text(&wire), limits[i], nullptr));
     }
     buffer_free(&wire);
 }
@@ -156,13 +152,12 @@ static void write_nested(struct buffer *out, size_t levels)
     buffer_add_string(out, ",{}],\"other\":[]}");
 }
 
-static void the_deepest_allowed_value_is_still_readable_in_a_snapshot(void **state)
+static void the_deepest_allowed_value_is_still_readable_in_a_snapshot(void **)
 {
-    (void)state;
-    struct buffer wire = {0};
-    struct buffer line = {0};
-    struct json_object object = {0};
-    struct error error = {0};
+    struct buffer wire = {};
+    struct buffer line = {};
+    struct json_object object = {};
+    struct error error = {};
 
     write_nested(&wire, MESSAGE_VALUE_DEPTH_MAX + 1);
     assert_null(message_decode(buffer_text(&wire), MESSAGE_DATAGRAM_MAX, &error));
@@ -177,25 +172,23 @@ static void the_deepest_allowed_value_is_still_readable_in_a_snapshot(void **sta
     buffer_add_string(&line, "{\"event\":\"deliver\",\"snapshot\":{\"x\":");
     buffer_add(&line, message->value.bytes, message->value.length);
     buffer_add_string(&line, "}}");
-    assert_int_equal(json_object_read(&object, buffer_text(&line), NULL), 0);
+    assert_int_equal(json_object_read(&object, buffer_text(&line), nullptr), 0);
     message_unref(message);
     json_object_free(&object);
     buffer_free(&line);
     buffer_free(&wire);
 }
 
-static void a_message_cut_at_any_byte_is_refused(void **state)
+static void a_message_cut_at_any_byte_is_refused(void **)
 {
-    (void)state;
     for (size_t length = 0; length < sizeof WIRE - 1; length++) {
         assert_null(decode((struct text){WIRE, length}));
     }
-    assert_null(decode((struct text){0}));
+    assert_null(decode((struct text){}));
 }
 
-static void random_bytes_never_make_a_message(void **state)
+static void random_bytes_never_make_a_message(void **)
 {
-    (void)state;
     struct random random = {17};
     for (int i = 0; i < 20000; i++) {
         char bytes[64];
@@ -207,9 +200,8 @@ static void random_bytes_never_make_a_message(void **state)
     }
 }
 
-static void a_damaged_message_is_refused_or_survives_a_round_trip(void **state)
+static void a_damaged_message_is_refused_or_survives_a_round_trip(void **)
 {
-    (void)state;
     static const char likely[] = "{}[]\",:\\u0019-+.eE \xC3\xA9\xFF";
     struct random random = {19};
     size_t accepted = 0;
@@ -221,7 +213,7 @@ static void a_damaged_message_is_refused_or_survives_a_round_trip(void **state)
             bytes[random_below(&random, sizeof bytes - 1)] = byte;
         }
         struct message *message = decode((struct text){bytes, sizeof bytes - 1});
-        if (message != NULL) {
+        if (message != nullptr) {
             accepted++;
             assert_round_trip(message);
         }
@@ -230,9 +222,8 @@ static void a_damaged_message_is_refused_or_survives_a_round_trip(void **state)
     assert_true(accepted > 1000);
 }
 
-static void a_message_has_its_own_copy_of_its_texts(void **state)
+static void a_message_has_its_own_copy_of_its_texts(void **)
 {
-    (void)state;
     char key[] = "key";
     struct message *message = message_new(&(struct message){
         .key = {key, 3}, .value = TEXT("1"), .sender_id = TEXT("n"), .message_uuid = TEXT("u")});
@@ -251,9 +242,8 @@ static void a_message_has_its_own_copy_of_its_texts(void **state)
     message_unref(message);
 }
 
-static void only_the_last_reference_frees_a_message(void **state)
+static void only_the_last_reference_frees_a_message(void **)
 {
-    (void)state;
     struct message *message = decode(TEXT(WIRE));
 
     assert_ptr_equal(message_ref(message), message);
@@ -262,19 +252,18 @@ static void only_the_last_reference_frees_a_message(void **state)
     assert_int_equal(message->references, 1);
     assert_text_equal(message->key, TEXT("cor"));
     message_unref(message); /* the leak checker verifies that this was the last reference */
-    message_unref(NULL);
+    message_unref(nullptr);
 }
 
-static void an_empty_or_invalid_key_is_refused(void **state)
+static void an_empty_or_invalid_key_is_refused(void **)
 {
-    (void)state;
-    struct error error = {0};
+    struct error error = {};
 
     assert_int_equal(message_check_key(TEXT("k"), &error), 0);
     assert_int_equal(error.code, 0);
     assert_int_equal(message_check_key(TEXT(""), &error), ERROR_FIELD_VALUE);
     assert_non_null(strstr(error.text, "key"));
-    assert_int_equal(message_check_key((struct text){0}, NULL), ERROR_FIELD_VALUE);
+    assert_int_equal(message_check_key((struct text){}, nullptr), ERROR_FIELD_VALUE);
     assert_int_equal(message_check_key(TEXT("\xC0\x80"), &error), ERROR_NOT_UTF8);
     assert_int_equal(message_check_key(TEXT("a\0"), &error), ERROR_FIELD_VALUE);
 }

@@ -9,7 +9,7 @@
 
 static struct message *decode(struct text wire)
 {
-    struct error error = {0};
+    struct error error = {};
     struct message *message = message_decode(wire, MESSAGE_STREAM_MAX, &error);
     assert_int_equal(error.code, ERROR_NONE);
     return message;
@@ -17,19 +17,18 @@ static struct message *decode(struct text wire)
 
 static void assert_encoded(const struct message *message, const char *expected)
 {
-    struct buffer wire = {0};
+    struct buffer wire = {};
     message_encode(message, &wire);
     assert_text_equal(buffer_text(&wire), text_of(expected));
     buffer_free(&wire);
 }
 
-static void a_stamp_travels_with_its_command(void **state)
+static void a_stamp_travels_with_its_command(void **)
 {
-    (void)state;
     int64_t numbers[4];
     struct message *plain = decode(TEXT(PLAIN));
     struct message *stamped = stamp_put(plain, (const int64_t[]){3, 0, -1}, 3);
-    struct buffer wire = {0};
+    struct buffer wire = {};
 
     assert_encoded(plain, PLAIN);
     assert_int_equal(stamp_read(plain, numbers, 4), 0);
@@ -46,14 +45,13 @@ static void a_stamp_travels_with_its_command(void **state)
     message_unref(plain);
 }
 
-static void a_stamp_may_be_any_json(void **state)
+static void a_stamp_may_be_any_json(void **)
 {
-    (void)state;
     static const char *const stamps[] = {
         "{\"clock\":[1,2]}", "\"a\"", "[]", "[[1]]", "[1.5]", "7", "[\"]\"]"};
     int64_t numbers[4];
     for (size_t i = 0; i < COUNT_OF(stamps); i++) {
-        struct buffer wire = {0};
+        struct buffer wire = {};
         buffer_add_format(&wire, "%.*s,\"stamp\":%s}", (int)sizeof PLAIN - 2, PLAIN, stamps[i]);
         struct message *message = decode(buffer_text(&wire));
         assert_text_equal(message->stamp, text_of(stamps[i]));
@@ -63,9 +61,8 @@ static void a_stamp_may_be_any_json(void **state)
     }
 }
 
-static void a_message_between_rules_has_only_a_sender_and_a_stamp(void **state)
+static void a_message_between_rules_has_only_a_sender_and_a_stamp(void **)
 {
-    (void)state;
     struct message *message = stamp_alone(TEXT("node2"), (const int64_t[]){5}, 1);
 
     assert_encoded(message, "{\"command_type\":\"RULE\",\"sender_id\":\"node2\",\"stamp\":[5]}");

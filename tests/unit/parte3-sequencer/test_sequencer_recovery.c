@@ -13,18 +13,16 @@ static struct sequencer_recovery recovery;
 static struct message *messages[MESSAGES_MAX];
 static size_t message_count;
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     history_length = 4;
     sequencer_init(&rule);
     sequencer_recovery_init(&recovery, &rule);
     return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-    (void)state;
     sequencer_recovery_free(&recovery);
     sequencer_free(&rule);
     while (message_count > 0) {
@@ -78,9 +76,8 @@ static enum sequencer_answer ask_twice(int64_t from_seq, struct store_summary to
     return sequencer_recovery_answer(&recovery, TEXT("node2"), from_seq, to_beat);
 }
 
-static void a_new_sequencer_continues_after_the_history(void **state)
+static void a_new_sequencer_continues_after_the_history(void **)
 {
-    (void)state;
     connect_to_history(1, 3);
     assert_int_equal(rule.next_seq, 4);
     assert_int_equal(kv_store_count(&recovery.checkpoint.store), 3);
@@ -89,9 +86,8 @@ static void a_new_sequencer_continues_after_the_history(void **state)
     assert_false(sequencer_recovery_read(&recovery, command(7, 3)));
 }
 
-static void a_command_of_the_history_is_unsafe_until_the_broker_confirms_it(void **state)
+static void a_command_of_the_history_is_unsafe_until_the_broker_confirms_it(void **)
 {
-    (void)state;
     connect_to_history(1, 2);
     struct message *repeated = command(2, MESSAGE_NO_SEQ);
     struct message *numbered = sequencer_recovery_find_unsafe(&recovery, repeated);
@@ -103,9 +99,8 @@ static void a_command_of_the_history_is_unsafe_until_the_broker_confirms_it(void
     assert_null(sequencer_recovery_find(&recovery, command(3, MESSAGE_NO_SEQ)));
 }
 
-static void a_reconnect_keeps_a_number_unless_another_sequencer_has_used_it(void **state)
+static void a_reconnect_keeps_a_number_unless_another_sequencer_has_used_it(void **)
 {
-    (void)state;
     connect_to_history(1, 1);
     struct message *own = number(2);
     assert_false(sequencer_recovery_contradicts(&recovery, own));
@@ -118,9 +113,8 @@ static void a_reconnect_keeps_a_number_unless_another_sequencer_has_used_it(void
     assert_null(sequencer_recovery_find(&recovery, own));
 }
 
-static void after_a_lost_history_commands_wait_for_the_node_that_is_furthest(void **state)
+static void after_a_lost_history_commands_wait_for_the_node_that_is_furthest(void **)
 {
-    (void)state;
     sequencer_recovery_connected(&recovery, false, 1000);
     assert_false(sequencer_recovery_hear(&recovery, 0));
     assert_false(recovery.awaits_nodes);
@@ -137,9 +131,8 @@ static void after_a_lost_history_commands_wait_for_the_node_that_is_furthest(voi
     assert_false(recovery.awaits_nodes);
 }
 
-static void a_repeated_request_gets_the_history_or_else_the_checkpoint(void **state)
+static void a_repeated_request_gets_the_history_or_else_the_checkpoint(void **)
 {
-    (void)state;
     number_and_confirm(1, 6);
     assert_int_equal(ask_twice(3, complete), ANSWER_REPLAY);
     assert_int_equal(ask_twice(2, complete), ANSWER_CHECKPOINT);
@@ -147,9 +140,8 @@ static void a_repeated_request_gets_the_history_or_else_the_checkpoint(void **st
     assert_int_equal(kv_store_count(&recovery.checkpoint.store), 6);
 }
 
-static void the_checkpoint_waits_for_a_late_confirm_and_a_replay_goes_past_it(void **state)
+static void the_checkpoint_waits_for_a_late_confirm_and_a_replay_goes_past_it(void **)
 {
-    (void)state;
     number_and_confirm(1, 1);
     struct message *late = number(2);
     number_and_confirm(3, 3);
@@ -162,9 +154,8 @@ static void the_checkpoint_waits_for_a_late_confirm_and_a_replay_goes_past_it(vo
     assert_int_equal(recovery.checkpoint.summary.skipped, 0);
 }
 
-static void the_checkpoint_skips_a_command_whose_place_in_the_history_is_reused(void **state)
+static void the_checkpoint_skips_a_command_whose_place_in_the_history_is_reused(void **)
 {
-    (void)state;
     number(1);
     number_and_confirm(2, 5);
     assert_int_equal(recovery.checkpoint.seq, 5);
@@ -173,9 +164,8 @@ static void the_checkpoint_skips_a_command_whose_place_in_the_history_is_reused(
     assert_int_equal(ask_twice(1, (struct store_summary){.skipped = 2}), ANSWER_CHECKPOINT);
 }
 
-static void a_store_of_a_node_repairs_the_checkpoint(void **state)
+static void a_store_of_a_node_repairs_the_checkpoint(void **)
 {
-    (void)state;
     struct text snapshot = TEXT("{\"k1\":1,\"k2\":1,\"k3\":1}");
     struct store_summary to_beat;
 

@@ -18,7 +18,7 @@ static int64_t milliseconds_of(uint64_t ticks)
 void activity_add(struct activity *activity, int pid)
 {
     struct proc_taskinfo task;
-    pid_t children[CHILDREN_MAX] = {0};
+    pid_t children[CHILDREN_MAX] = {};
 
     if (proc_pidinfo(pid, PROC_PIDTASKINFO, 0, &task, sizeof task) == sizeof task) {
         activity->used_ms += milliseconds_of(task.pti_total_user + task.pti_total_system);

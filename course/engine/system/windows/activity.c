@@ -13,23 +13,23 @@
 /* The states of a thread that runs, or waits for a processor or for its stack. */
 enum { READY = 1, RUNNING = 2, STANDBY = 3, TRANSITION = 6, DEFERRED_READY = 7 };
 
-/* Returns the first process, or NULL. */
+/* Returns the first process, or nullptr. */
 static const SYSTEM_PROCESS_INFORMATION *list_processes(struct buffer *room)
 {
     for (ULONG size = LIST_FIRST_SIZE; size <= LIST_MAX; size *= 2) {
         void *list = buffer_reserve(room, size);
-        if (NT_SUCCESS(NtQuerySystemInformation(SystemProcessInformation, list, size, NULL))) {
+        if (NT_SUCCESS(NtQuerySystemInformation(SystemProcessInformation, list, size, nullptr))) {
             return list;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static const SYSTEM_PROCESS_INFORMATION *next_of(const SYSTEM_PROCESS_INFORMATION *process)
 {
     const void *next = (const char *)process + process->NextEntryOffset;
 
-    return process->NextEntryOffset != 0 ? next : NULL;
+    return process->NextEntryOffset != 0 ? next : nullptr;
 }
 
 /* The threads of a process follow it in the list. */
@@ -59,7 +59,7 @@ static void add_tree(struct activity *activity, const SYSTEM_PROCESS_INFORMATION
 {
     activity->used_ms += (root->UserTime.QuadPart + root->KernelTime.QuadPart) / TICKS_PER_MS;
     activity->is_runnable = activity->is_runnable || has_runnable_thread(root);
-    for (const SYSTEM_PROCESS_INFORMATION *process = first; process != NULL; process = next_of(process)) {
+    for (const SYSTEM_PROCESS_INFORMATION *process = first; process != nullptr; process = next_of(process)) {
         if (is_child(process, root)) {
             add_tree(activity, first, process);
         }
@@ -68,10 +68,10 @@ static void add_tree(struct activity *activity, const SYSTEM_PROCESS_INFORMATION
 
 void activity_add(struct activity *activity, int pid)
 {
-    struct buffer room = {0};
+    struct buffer room = {};
     const SYSTEM_PROCESS_INFORMATION *first = list_processes(&room);
 
-    for (const SYSTEM_PROCESS_INFORMATION *process = first; process != NULL; process = next_of(process)) {
+    for (const SYSTEM_PROCESS_INFORMATION *process = first; process != nullptr; process = next_of(process)) {
         if ((intptr_t)process->UniqueProcessId == pid) {
             add_tree(activity, first, process);
         }

@@ -15,10 +15,10 @@ static bool find_file(const char *name, char path[PATH_MAX])
     return system_is_file(file) && system_resolve(file, path);
 }
 
-/* Finds the first NAME.exe in the folders of PATH that `is_usable` accepts. That function may be NULL. */
+/* Finds the first NAME.exe in the folders of PATH that `is_usable` accepts. That function may be nullptr. */
 static bool find_in_path(const char *name, bool (*is_usable)(const char *), char path[PATH_MAX])
 {
-    const char *ending = strchr(name, '.') == NULL ? ".exe" : "";
+    const char *ending = strchr(name, '.') == nullptr ? ".exe" : "";
 
     for (struct text rest = text_of(getenv("PATH")); rest.length > 0;) {
         struct text folder = text_take(&rest, ';');
@@ -26,7 +26,7 @@ static bool find_in_path(const char *name, bool (*is_usable)(const char *), char
             folder = text_take(&folder, '"');
         }
         const char *file = PATH_OF("%.*s/%s%s", (int)folder.length, folder.bytes, name, ending);
-        if (folder.length > 0 && find_file(file, path) && (is_usable == NULL || is_usable(path))) {
+        if (folder.length > 0 && find_file(file, path) && (is_usable == nullptr || is_usable(path))) {
             return true;
         }
     }
@@ -71,9 +71,9 @@ static bool find_python(char path[PATH_MAX])
 static void put_first_in_path(const char *folder)
 {
     const char *others = getenv("PATH");
-    struct buffer path = {0};
+    struct buffer path = {};
 
-    buffer_add_format(&path, "%s;%s", folder, others != NULL ? others : "");
+    buffer_add_format(&path, "%s;%s", folder, others != nullptr ? others : "");
     system_set_variable("PATH", buffer_string(&path));
     buffer_free(&path);
 }
@@ -86,12 +86,12 @@ static bool find_in_jdk(const char *name, char path[PATH_MAX])
     char javac[PATH_MAX];
     char first[PATH_MAX];
 
-    bool has_jdk = find_in_path("javac", NULL, javac) ||
-                   (home != NULL && find_file(PATH_OF("%s/bin/javac", home), javac));
+    bool has_jdk = find_in_path("javac", nullptr, javac) ||
+                   (home != nullptr && find_file(PATH_OF("%s/bin/javac", home), javac));
     if (!has_jdk || !find_file(PATH_OF("%s/%s", FOLDER_OF(javac), name), path)) {
         return false;
     }
-    if (!find_in_path(name, NULL, first) || strcmp(first, path) != 0) {
+    if (!find_in_path(name, nullptr, first) || strcmp(first, path) != 0) {
         put_first_in_path(FOLDER_OF(path));
     }
     return true;
@@ -101,9 +101,9 @@ static bool find_in_jdk(const char *name, char path[PATH_MAX])
 
 bool command_find(const char *name, const char *folder, char path[PATH_MAX])
 {
-    if (strchr(name, '/') != NULL) {
+    if (strchr(name, '/') != nullptr) {
         bool is_absolute = name[0] == '/' || name[1] == ':';
-        return find_file(is_absolute || folder == NULL ? name : PATH_OF("%s/%s", folder, name), path);
+        return find_file(is_absolute || folder == nullptr ? name : PATH_OF("%s/%s", folder, name), path);
     }
     if (strcmp(name, "python3") == 0) {
         return find_python(path);
@@ -111,14 +111,14 @@ bool command_find(const char *name, const char *folder, char path[PATH_MAX])
     if (text_is_one_of(text_of(name), "java javac")) {
         return find_in_jdk(name, path);
     }
-    return find_in_path(name, NULL, path);
+    return find_in_path(name, nullptr, path);
 }
 
 bool system_has_command(const char *name)
 {
     char path[PATH_MAX];
 
-    return command_find(name, NULL, path);
+    return command_find(name, nullptr, path);
 }
 
 bool system_is_program(const char *path)

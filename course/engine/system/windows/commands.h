@@ -4,10 +4,8 @@
 
 #include "common/system/path.h"
 
-#include <stdbool.h>
-
 /* Stores the program's absolute path. Returns false if it is not installed. A name with a slash is a path,
- * relative to `folder` unless that is NULL. As on Linux, a bare name never means the working directory. */
+ * relative to `folder` unless that is nullptr. As on Linux, a bare name never means the working directory. */
 bool command_find(const char *name, const char *folder, char path[PATH_MAX]);
 
 #endif

@@ -16,7 +16,7 @@
 #define INTERRUPT_VARIABLE "ORDEM_INTERRUPT"
 
 struct stream {
-    HANDLE pipe; /* NULL once it is closed */
+    HANDLE pipe; /* nullptr once it is closed */
     OVERLAPPED operation;
     bool is_pending;     /* the operation has begun, and its result is not yet taken */
     struct buffer bytes; /* the system uses them during the operation */
@@ -25,43 +25,43 @@ struct stream {
 struct coprocess {
     struct process process;
     struct stream streams[PROCESS_STREAMS];
-    HANDLE interrupt; /* NULL once it is closed */
+    HANDLE interrupt; /* nullptr once it is closed */
 };
 
 /* ---- one pipe ---- */
 
-/* Stores the pipe's name. Returns NULL if it fails. */
+/* Stores the pipe's name. Returns nullptr if it fails. */
 static HANDLE create_pipe(DWORD mode, char name[SHORT_STRING_MAX])
 {
     static LONG count;
 
     string_format(name, "\\\\.\\pipe\\ordem-%lu-%ld", GetCurrentProcessId(), InterlockedIncrement(&count));
     HANDLE pipe = CreateNamedPipeA(name, mode | FILE_FLAG_FIRST_PIPE_INSTANCE, PIPE_REJECT_REMOTE_CLIENTS, 1,
-                                   CHUNK, CHUNK, 0, NULL);
-    return pipe != INVALID_HANDLE_VALUE ? pipe : NULL;
+                                   CHUNK, CHUNK, 0, nullptr);
+    return pipe != INVALID_HANDLE_VALUE ? pipe : nullptr;
 }
 
-/* Returns the program's end of the pipe, which is an ordinary file; or NULL. */
+/* Returns the program's end of the pipe, which is an ordinary file; or nullptr. */
 static HANDLE open_stream(struct stream *stream, bool is_input)
 {
     DWORD direction = is_input ? PIPE_ACCESS_OUTBOUND : PIPE_ACCESS_INBOUND;
     DWORD access = is_input ? GENERIC_READ | FILE_WRITE_ATTRIBUTES : GENERIC_WRITE | FILE_READ_ATTRIBUTES;
     char name[SHORT_STRING_MAX];
 
-    stream->operation.hEvent = CreateEventA(NULL, TRUE, FALSE, NULL);
+    stream->operation.hEvent = CreateEventA(nullptr, TRUE, FALSE, nullptr);
     stream->pipe = create_pipe(direction | FILE_FLAG_OVERLAPPED, name);
-    if (stream->pipe == NULL) {
-        return NULL;
+    if (stream->pipe == nullptr) {
+        return nullptr;
     }
-    HANDLE end = CreateFileA(name, access, 0, NULL, OPEN_EXISTING, 0, NULL);
-    return end != INVALID_HANDLE_VALUE ? end : NULL;
+    HANDLE end = CreateFileA(name, access, 0, nullptr, OPEN_EXISTING, 0, nullptr);
+    return end != INVALID_HANDLE_VALUE ? end : nullptr;
 }
 
 static void close_if_open(HANDLE *handle)
 {
-    if (*handle != NULL) {
+    if (*handle != nullptr) {
         CloseHandle(*handle);
-        *handle = NULL;
+        *handle = nullptr;
     }
 }
 
@@ -86,7 +86,7 @@ static int open_streams(struct coprocess *child, HANDLE ends[PROCESS_STREAMS])
 {
     for (int i = 0; i < PROCESS_STREAMS; i++) {
         ends[i] = open_stream(&child->streams[i], i == PROCESS_INPUT);
-        if (ends[i] == NULL) {
+        if (ends[i] == nullptr) {
             return last_error_as_errno();
         }
     }
@@ -97,11 +97,11 @@ static int start_process(struct coprocess *child, const struct dialogue_options 
                          const HANDLE ends[PROCESS_STREAMS])
 {
     HANDLE errors = options->shows_errors ? GetStdHandle(STD_ERROR_HANDLE) : ends[PROCESS_ERRORS];
-    struct arguments changes = {0};
+    struct arguments changes = {};
     char name[SHORT_STRING_MAX];
 
     child->interrupt = create_pipe(PIPE_ACCESS_OUTBOUND, name);
-    if (child->interrupt == NULL) {
+    if (child->interrupt == nullptr) {
         return last_error_as_errno();
     }
     arguments_add(&changes, LIST_OF("JAVA_TOOL_OPTIONS", STRING_OF(INTERRUPT_VARIABLE "=%s", name)));
@@ -119,7 +119,7 @@ static int start_process(struct coprocess *child, const struct dialogue_options 
 int coprocess_start(struct coprocess **started, const struct dialogue_options *options)
 {
     struct coprocess *child = memory_new_zeroed(1, sizeof *child);
-    HANDLE ends[PROCESS_STREAMS] = {0};
+    HANDLE ends[PROCESS_STREAMS] = {};
     int reason = open_streams(child, ends);
 
     if (reason == 0) {
@@ -130,7 +130,7 @@ int coprocess_start(struct coprocess **started, const struct dialogue_options *o
     }
     if (reason != 0) {
         coprocess_free(child);
-        child = NULL;
+        child = nullptr;
     }
     *started = child;
     return reason;
@@ -152,8 +152,8 @@ static void begin_write(struct stream *stream, struct buffer *input)
     buffer_clear(&stream->bytes);
     buffer_add_text(&stream->bytes, buffer_text(input));
     buffer_clear(input);
-    if (stream->pipe != NULL &&
-        !WriteFile(stream->pipe, stream->bytes.bytes, stream->bytes.length, NULL, &stream->operation)) {
+    if (stream->pipe != nullptr &&
+        !WriteFile(stream->pipe, stream->bytes.bytes, stream->bytes.length, nullptr, &stream->operation)) {
         stream->is_pending = GetLastError() == ERROR_IO_PENDING;
     }
 }
@@ -161,12 +161,12 @@ static void begin_write(struct stream *stream, struct buffer *input)
 /* A read that is complete at once also sets its event. */
 static void begin_read(struct stream *stream)
 {
-    if (stream->is_pending || stream->pipe == NULL) {
+    if (stream->is_pending || stream->pipe == nullptr) {
         return;
     }
     char *room = buffer_reserve(&stream->bytes, CHUNK);
-    stream->is_pending =
-        ReadFile(stream->pipe, room, CHUNK, NULL, &stream->operation) || GetLastError() == ERROR_IO_PENDING;
+    stream->is_pending = ReadFile(stream->pipe, room, CHUNK, nullptr, &stream->operation) ||
+                         GetLastError() == ERROR_IO_PENDING;
     if (!stream->is_pending) {
         close_stream(stream);
     }
@@ -226,7 +226,7 @@ void coprocess_exchange(struct coprocess *child, struct buffer *input, struct bu
 
 bool coprocess_has_closed_output(const struct coprocess *child)
 {
-    return child->streams[PROCESS_OUTPUT].pipe == NULL;
+    return child->streams[PROCESS_OUTPUT].pipe == nullptr;
 }
 
 int64_t coprocess_clock_ms(void)

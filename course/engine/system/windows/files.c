@@ -13,7 +13,7 @@
 
 int file_read(const char *path, size_t most, struct buffer *out)
 {
-    HANDLE file = CreateFileA(path, GENERIC_READ, SHARE_ALL, NULL, OPEN_EXISTING, 0, NULL);
+    HANDLE file = CreateFileA(path, GENERIC_READ, SHARE_ALL, nullptr, OPEN_EXISTING, 0, nullptr);
     DWORD length = 0;
 
     buffer_clear(out);
@@ -21,7 +21,7 @@ int file_read(const char *path, size_t most, struct buffer *out)
         int reason = last_error_as_errno();
         return system_is_folder(path) ? EISDIR : reason;
     }
-    bool is_read = ReadFile(file, buffer_reserve(out, most + 1), most + 1, &length, NULL);
+    bool is_read = ReadFile(file, buffer_reserve(out, most + 1), most + 1, &length, nullptr);
     int reason = is_read ? 0 : last_error_as_errno();
     CloseHandle(file);
     if (length > most) {
@@ -33,13 +33,14 @@ int file_read(const char *path, size_t most, struct buffer *out)
 
 static int write_fresh(const char *path, struct text content)
 {
-    HANDLE file = CreateFileA(path, GENERIC_WRITE, SHARE_ALL, NULL, CREATE_ALWAYS, 0, NULL);
+    HANDLE file = CreateFileA(path, GENERIC_WRITE, SHARE_ALL, nullptr, CREATE_ALWAYS, 0, nullptr);
     DWORD length;
 
     if (file == INVALID_HANDLE_VALUE) {
         return last_error_as_errno();
     }
-    bool is_written = WriteFile(file, content.bytes, content.length, &length, NULL) && FlushFileBuffers(file);
+    bool is_written =
+        WriteFile(file, content.bytes, content.length, &length, nullptr) && FlushFileBuffers(file);
     int reason = is_written ? 0 : last_error_as_errno();
     CloseHandle(file);
     return reason;
@@ -59,12 +60,11 @@ static int rename_over(const char *from, const char *to)
 }
 
 /* The file gets the access list of its folder. */
-int file_replace(const char *path, struct text content, unsigned mode)
+int file_replace(const char *path, struct text content, unsigned)
 {
     const char *fresh = PATH_OF("%s.new", path);
     int reason = write_fresh(fresh, content);
 
-    (void)mode;
     if (reason == 0) {
         reason = rename_over(fresh, path);
     }
@@ -85,7 +85,7 @@ int directory_make(const char *path, const char *setting, struct error *error)
     if (strlen(parent) < strlen(path) && directory_make(parent, setting, error) != 0) {
         return ERROR_FILE;
     }
-    int reason = CreateDirectoryA(path, NULL) ? 0 : last_error_as_errno();
+    int reason = CreateDirectoryA(path, nullptr) ? 0 : last_error_as_errno();
     if (reason != 0 && reason != EEXIST) {
         return error_set_errno(error, ERROR_FILE, reason,
                                "cannot create the folder %.200s (choose another with %s)", path, setting);
@@ -104,7 +104,7 @@ static void remove_content(const char *folder)
     }
     do {
         if (!text_is_one_of(text_of(entry.cFileName), ". ..")) {
-            directory_remove(PATH_OF("%s/%s", folder, entry.cFileName), NULL);
+            directory_remove(PATH_OF("%s/%s", folder, entry.cFileName), nullptr);
         }
     } while (FindNextFileA(search, &entry));
     FindClose(search);

@@ -50,7 +50,7 @@ bool system_is_link(const char *path)
 bool system_is_writable(const char *path)
 {
     HANDLE file = CreateFileA(path, FILE_WRITE_DATA, FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE,
-                              NULL, OPEN_EXISTING, FILE_FLAG_BACKUP_SEMANTICS, NULL);
+                              nullptr, OPEN_EXISTING, FILE_FLAG_BACKUP_SEMANTICS, nullptr);
 
     return file != INVALID_HANDLE_VALUE && CloseHandle(file);
 }
@@ -59,12 +59,12 @@ bool system_is_writable(const char *path)
 bool system_resolve(const char *path, char resolved[PATH_MAX])
 {
     char full[PATH_MAX];
-    size_t length = GetFullPathNameA(path, sizeof full, full, NULL);
+    size_t length = GetFullPathNameA(path, sizeof full, full, nullptr);
 
     if (length == 0 || length >= sizeof full || !exists(full)) {
         return false;
     }
-    for (char *at = strchr(full, '\\'); at != NULL; at = strchr(at, '\\')) {
+    for (char *at = strchr(full, '\\'); at != nullptr; at = strchr(at, '\\')) {
         *at = '/';
     }
     if (length > strlen("C:/") && full[length - 1] == '/') {
@@ -103,7 +103,7 @@ int64_t system_age_seconds(const char *path)
 {
     struct stat status;
 
-    return stat(path, &status) == 0 ? time(NULL) - status.st_mtime : 0;
+    return stat(path, &status) == 0 ? time(nullptr) - status.st_mtime : 0;
 }
 
 FILE *system_open_locked(const char *path)
@@ -111,8 +111,8 @@ FILE *system_open_locked(const char *path)
     int descriptor = open(path, O_RDWR | O_CREAT | O_BINARY | O_NOINHERIT, S_IREAD | S_IWRITE);
 
     if (descriptor < 0) {
-        return NULL;
+        return nullptr;
     }
-    LockFileEx((HANDLE)_get_osfhandle(descriptor), LOCKFILE_EXCLUSIVE_LOCK, 0, 1, 0, &(OVERLAPPED){0});
+    LockFileEx((HANDLE)_get_osfhandle(descriptor), LOCKFILE_EXCLUSIVE_LOCK, 0, 1, 0, &(OVERLAPPED){});
     return fdopen(descriptor, "r+b");
 }

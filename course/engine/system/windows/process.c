@@ -23,7 +23,7 @@ static wchar_t *widen(struct buffer *text)
 
 static wchar_t *native_path(const char *path)
 {
-    struct buffer native = {0};
+    struct buffer native = {};
 
     for (const char *at = path; *at != '\0'; at++) {
         buffer_add_char(&native, *at == '/' ? '\\' : *at);
@@ -54,13 +54,13 @@ static void add_argument(struct buffer *line, const char *argument)
 
 static wchar_t *command_line(const char *program, const char *const *arguments)
 {
-    struct buffer line = {0};
+    struct buffer line = {};
 
     add_argument(&line, program);
-    for (char *at = buffer_string(&line); (at = strchr(at, '/')) != NULL;) {
+    for (char *at = buffer_string(&line); (at = strchr(at, '/')) != nullptr;) {
         *at = '\\';
     }
-    for (; *arguments != NULL; arguments++) {
+    for (; *arguments != nullptr; arguments++) {
         buffer_add_char(&line, ' ');
         add_argument(&line, *arguments);
     }
@@ -72,7 +72,7 @@ static bool is_changed(const char *variable, const char *const *changes)
 {
     size_t length = strcspn(variable, "=");
 
-    for (; changes != NULL && *changes != NULL; changes++) {
+    for (; changes != nullptr && *changes != nullptr; changes++) {
         if (strcspn(*changes, "=") == length && _strnicmp(*changes, variable, length) == 0) {
             return true;
         }
@@ -83,15 +83,15 @@ static bool is_changed(const char *variable, const char *const *changes)
 /* Each variable ends with a NUL, and another NUL ends the block. */
 static wchar_t *environment_block(const char *const *changes)
 {
-    struct buffer block = {0};
+    struct buffer block = {};
 
-    for (char **inherited = _environ; *inherited != NULL; inherited++) {
+    for (char **inherited = _environ; *inherited != nullptr; inherited++) {
         if (!is_changed(*inherited, changes)) {
             buffer_add(&block, *inherited, strlen(*inherited) + 1);
         }
     }
-    for (; changes != NULL && *changes != NULL; changes++) {
-        if (strchr(*changes, '=') != NULL) {
+    for (; changes != nullptr && *changes != nullptr; changes++) {
+        if (strchr(*changes, '=') != nullptr) {
             buffer_add(&block, *changes, strlen(*changes) + 1);
         }
     }
@@ -103,16 +103,16 @@ static wchar_t *environment_block(const char *const *changes)
 /* A stream that is missing or closed becomes the device NUL. */
 static HANDLE inheritable_copy(HANDLE stream)
 {
-    SECURITY_ATTRIBUTES inheritable = {sizeof inheritable, NULL, TRUE};
+    SECURITY_ATTRIBUTES inheritable = {sizeof inheritable, nullptr, TRUE};
     HANDLE self = GetCurrentProcess();
     HANDLE copy;
 
-    bool is_open = stream != NULL && stream != INVALID_HANDLE_VALUE;
+    bool is_open = stream != nullptr && stream != INVALID_HANDLE_VALUE;
     if (is_open && DuplicateHandle(self, stream, self, &copy, 0, TRUE, DUPLICATE_SAME_ACCESS)) {
         return copy;
     }
     return CreateFileA("NUL", GENERIC_READ | GENERIC_WRITE, FILE_SHARE_READ | FILE_SHARE_WRITE, &inheritable,
-                       OPEN_EXISTING, 0, NULL);
+                       OPEN_EXISTING, 0, nullptr);
 }
 
 /* Without this list, a program would also inherit the pipes that another thread is passing on. */
@@ -120,11 +120,11 @@ static LPPROC_THREAD_ATTRIBUTE_LIST inherit_only(HANDLE streams[PROCESS_STREAMS]
 {
     SIZE_T size = 0;
 
-    InitializeProcThreadAttributeList(NULL, 1, 0, &size);
+    InitializeProcThreadAttributeList(nullptr, 1, 0, &size);
     LPPROC_THREAD_ATTRIBUTE_LIST list = memory_new(size);
     InitializeProcThreadAttributeList(list, 1, 0, &size);
     UpdateProcThreadAttribute(list, 0, PROC_THREAD_ATTRIBUTE_HANDLE_LIST, streams,
-                              PROCESS_STREAMS * sizeof(HANDLE), NULL, NULL);
+                              PROCESS_STREAMS * sizeof(HANDLE), nullptr, nullptr);
     return list;
 }
 
@@ -148,10 +148,10 @@ static int create_suspended(const char *program, const struct process_options *o
     DWORD flags = CREATE_SUSPENDED | CREATE_UNICODE_ENVIRONMENT | EXTENDED_STARTUPINFO_PRESENT;
     wchar_t *line = command_line(program, options->command + 1);
     wchar_t *variables = environment_block(options->environment);
-    wchar_t *folder = options->folder != NULL ? native_path(options->folder) : NULL;
+    wchar_t *folder = options->folder != nullptr ? native_path(options->folder) : nullptr;
 
-    bool is_created =
-        CreateProcessW(NULL, line, NULL, NULL, TRUE, flags, variables, folder, &startup.StartupInfo, created);
+    bool is_created = CreateProcessW(nullptr, line, nullptr, nullptr, TRUE, flags, variables, folder,
+                                     &startup.StartupInfo, created);
     int reason = is_created ? 0 : last_error_as_errno();
     free(line);
     free(variables);
@@ -167,7 +167,7 @@ static int create_suspended(const char *program, const struct process_options *o
 /* The program enters its job before it runs, so that none of its children escapes. */
 int process_start(struct process *process, const struct process_options *options)
 {
-    JOBOBJECT_EXTENDED_LIMIT_INFORMATION limits = {0};
+    JOBOBJECT_EXTENDED_LIMIT_INFORMATION limits = {};
     PROCESS_INFORMATION created;
     char program[PATH_MAX];
 
@@ -178,7 +178,8 @@ int process_start(struct process *process, const struct process_options *options
     if (reason != 0) {
         return reason;
     }
-    *process = (struct process){created.hProcess, CreateJobObjectA(NULL, NULL), (int)created.dwProcessId};
+    *process =
+        (struct process){created.hProcess, CreateJobObjectA(nullptr, nullptr), (int)created.dwProcessId};
     limits.BasicLimitInformation.LimitFlags =
         JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE | JOB_OBJECT_LIMIT_DIE_ON_UNHANDLED_EXCEPTION;
     SetInformationJobObject(process->job, JobObjectExtendedLimitInformation, &limits, sizeof limits);
@@ -209,5 +210,5 @@ void process_close(struct process *process)
     process_kill(process);
     CloseHandle(process->handle);
     CloseHandle(process->job);
-    *process = (struct process){0};
+    *process = (struct process){};
 }

@@ -8,10 +8,10 @@
 enum { PROCESS_INPUT, PROCESS_OUTPUT, PROCESS_ERRORS, PROCESS_STREAMS };
 
 struct process_options {
-    const char *const *command;      /* ends with NULL; command_find gets its first word */
-    const char *const *environment;  /* changes: "NAME=value" sets a variable, "NAME" removes it; or NULL */
-    const char *folder;              /* the working directory; may be NULL */
-    HANDLE streams[PROCESS_STREAMS]; /* the program gets copies; NULL stands for the device NUL */
+    const char *const *command;     /* ends with nullptr; command_find gets its first word */
+    const char *const *environment; /* changes: "NAME=value" sets a variable, "NAME" removes it; or nullptr */
+    const char *folder;             /* the working directory; may be nullptr */
+    HANDLE streams[PROCESS_STREAMS]; /* the program gets copies; nullptr stands for the device NUL */
 };
 
 struct process {

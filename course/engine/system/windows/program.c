@@ -20,9 +20,8 @@ int _dowildcard = -1;
 static UINT shells_code_page;
 
 /* The code page belongs to the console, so the shell would keep the lab's. */
-static BOOL WINAPI restore_code_page(DWORD event)
+static BOOL WINAPI restore_code_page(DWORD)
 {
-    (void)event;
     SetConsoleOutputCP(shells_code_page);
     return FALSE; /* Ctrl-C then ends the process */
 }
@@ -54,7 +53,7 @@ static void leave_console(void)
 static void pass_utf8(FILE *stream)
 {
     _setmode(_fileno(stream), _O_BINARY);
-    setvbuf(stream, NULL, _IOFBF, STREAM_BUFFER);
+    setvbuf(stream, nullptr, _IOFBF, STREAM_BUFFER);
 }
 
 /* The old console has no fallback for a character that its font lacks. Windows Terminal and the terminals of
@@ -63,13 +62,13 @@ static bool is_old_console(void)
 {
     DWORD mode;
 
-    return GetConsoleMode(GetStdHandle(STD_OUTPUT_HANDLE), &mode) && getenv("WT_SESSION") == NULL &&
-           getenv("TERM_PROGRAM") == NULL;
+    return GetConsoleMode(GetStdHandle(STD_OUTPUT_HANDLE), &mode) && getenv("WT_SESSION") == nullptr &&
+           getenv("TERM_PROGRAM") == nullptr;
 }
 
 void program_start(void)
 {
-    if (is_old_console() && getenv(TERMINAL_MARKS_VARIABLE) == NULL) {
+    if (is_old_console() && getenv(TERMINAL_MARKS_VARIABLE) == nullptr) {
         system_set_variable(TERMINAL_MARKS_VARIABLE, "plain");
     }
     shells_code_page = GetConsoleOutputCP();
@@ -101,7 +100,7 @@ const char *system_program_name(void)
 bool system_program_path(char path[PATH_MAX])
 {
     char native[PATH_MAX];
-    DWORD length = GetModuleFileNameA(NULL, native, sizeof native);
+    DWORD length = GetModuleFileNameA(nullptr, native, sizeof native);
 
     return length > 0 && length < sizeof native && system_resolve(native, path);
 }
@@ -118,8 +117,7 @@ void system_set_variable(const char *name, const char *value)
 }
 
 /* No child of the lab ends by a signal here: a crash is an exit status. */
-const char *system_signal_name(int signal)
+const char *system_signal_name(int)
 {
-    (void)signal;
     return "?";
 }

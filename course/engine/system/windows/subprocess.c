@@ -19,7 +19,7 @@ static HANDLE choose_stream(enum subprocess_stream stream, DWORD own, HANDLE pip
     case STREAM_CAPTURED:
         return pipe_input;
     default:
-        return NULL;
+        return nullptr;
     }
 }
 
@@ -30,7 +30,8 @@ static bool await_bytes(HANDLE pipe_output, const struct process *process)
     DWORD available = 0;
     bool has_ended = false;
 
-    while (PeekNamedPipe(pipe_output, NULL, 0, NULL, &available, NULL) && available == 0 && !has_ended) {
+    while (PeekNamedPipe(pipe_output, nullptr, 0, nullptr, &available, nullptr) && available == 0 &&
+           !has_ended) {
         has_ended = WaitForSingleObject(process->handle, LOOK_EVERY_MS) != WAIT_TIMEOUT;
     }
     return available > 0;
@@ -43,7 +44,8 @@ static void capture(const struct subprocess *subprocess, HANDLE pipe_output, con
     char bytes[4096];
     DWORD length;
 
-    while (await_bytes(pipe_output, process) && ReadFile(pipe_output, bytes, sizeof bytes, &length, NULL)) {
+    while (await_bytes(pipe_output, process) &&
+           ReadFile(pipe_output, bytes, sizeof bytes, &length, nullptr)) {
         size_t taken = length < room ? length : room;
         buffer_add(subprocess->captured, bytes, taken);
         room -= taken;
@@ -55,7 +57,7 @@ int subprocess_run(const struct subprocess *subprocess)
     HANDLE pipe_output, pipe_input;
     struct process process;
 
-    if (!CreatePipe(&pipe_output, &pipe_input, NULL, PIPE_BYTES)) {
+    if (!CreatePipe(&pipe_output, &pipe_input, nullptr, PIPE_BYTES)) {
         return -last_error_as_errno();
     }
     struct process_options options = {

@@ -33,8 +33,8 @@ int worker_start(struct worker *worker, worker_task *task, void *context)
     unsigned id;
 
     *thread = (struct worker_thread){.task = task, .context = context};
-    thread->handle = (HANDLE)_beginthreadex(NULL, 0, work, thread, 0, &id);
-    if (thread->handle == NULL) {
+    thread->handle = (HANDLE)_beginthreadex(nullptr, 0, work, thread, 0, &id);
+    if (thread->handle == nullptr) {
         int reason = errno;
         free(thread);
         return reason;
@@ -52,12 +52,12 @@ void worker_finish(struct worker *worker, struct buffer *out)
     buffer_add_text(out, buffer_text(&thread->result));
     buffer_free(&thread->result);
     free(thread);
-    *worker = (struct worker){0};
+    *worker = (struct worker){};
 }
 
 void worker_cancel(struct worker *worker)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     if (worker->id != 0) {
         worker->thread->is_cancelled = true;

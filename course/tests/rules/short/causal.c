@@ -7,7 +7,7 @@ static int number(const cJSON *object, const char *field)
 {
     const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, field);
 
-    return item != NULL ? item->valueint : 0;
+    return item != nullptr ? item->valueint : 0;
 }
 
 static void submit(cJSON *command)
@@ -22,7 +22,7 @@ static void submit(cJSON *command)
 
 static bool is_ready(const cJSON *command)
 {
-    for (int i = 0; node_member(i) != NULL; i++) {
+    for (int i = 0; node_member(i) != nullptr; i++) {
         if (number(cJSON_GetObjectItem(command, "after"), node_member(i)) >
             number(delivered, node_member(i))) {
             return false;
@@ -34,7 +34,7 @@ static bool is_ready(const cJSON *command)
 static void receive(cJSON *command)
 {
     cJSON_AddItemToArray(held, cJSON_Duplicate(command, true));
-    for (cJSON *next = held->child; next != NULL;) {
+    for (cJSON *next = held->child; next != nullptr;) {
         if (!is_ready(next)) {
             next = next->next;
             continue;
@@ -49,7 +49,7 @@ static void receive(cJSON *command)
 
 int main(int argc, char **argv)
 {
-    static const char *const roles[] = {"node", NULL};
+    static const char *const roles[] = {"node", nullptr};
 
     node_start(argc, argv, roles);
     broker_connect("kv_commands");

@@ -11,7 +11,7 @@ static void submit(cJSON *command)
 static void receive(cJSON *command)
 {
     node_deliver(command);
-    for (int i = 1; node_member(i) != NULL; i++) {
+    for (int i = 1; node_member(i) != nullptr; i++) {
         if (strcmp(node_member(i - 1), node_name()) == 0) {
             broker_send(node_member(i), command);
         }
@@ -20,7 +20,7 @@ static void receive(cJSON *command)
 
 int main(int argc, char **argv)
 {
-    static const char *const roles[] = {"node", NULL};
+    static const char *const roles[] = {"node", nullptr};
 
     node_start(argc, argv, roles);
     broker_connect("kv_commands");

@@ -13,7 +13,7 @@ static void publish(cJSON *command)
 
 int main(int argc, char **argv)
 {
-    static const char *const roles[] = {"node", NULL};
+    static const char *const roles[] = {"node", nullptr};
 
     node_start(argc, argv, roles);
     broker_connect("kv_commands");

@@ -13,7 +13,7 @@ static int number(const cJSON *object, const char *field)
 {
     const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, field);
 
-    return item != NULL ? item->valueint : 0;
+    return item != nullptr ? item->valueint : 0;
 }
 
 static int own_index(void)
@@ -56,7 +56,7 @@ static void on_proposal(const char *id, int time)
 {
     command_set_number(proposals, id, number(proposals, id) + 1);
     command_set_number(largest, id, MAX(number(largest, id), time));
-    if (node_member(number(proposals, id)) == NULL) {
+    if (node_member(number(proposals, id)) == nullptr) {
         cJSON *final = time_new("final", id, number(largest, id));
         broker_broadcast(final);
         cJSON_Delete(final);
@@ -68,9 +68,9 @@ static void on_final(const char *id, int time)
     latest = MAX(latest, time);
     command_set_number(cJSON_GetObjectItem(held, id), "time", time);
     command_set_number(cJSON_GetObjectItem(held, id), "final", 1);
-    while (held->child != NULL) {
+    while (held->child != nullptr) {
         cJSON *oldest = held->child;
-        for (cJSON *each = oldest; each != NULL; each = each->next) {
+        for (cJSON *each = oldest; each != nullptr; each = each->next) {
             oldest = number(each, "time") < number(oldest, "time") ? each : oldest;
         }
         if (number(oldest, "final") == 0) {
@@ -92,7 +92,7 @@ static void on_control(cJSON *message)
 
 int main(int argc, char **argv)
 {
-    static const char *const roles[] = {"node", NULL};
+    static const char *const roles[] = {"node", nullptr};
 
     node_start(argc, argv, roles);
     broker_connect("kv_commands");
@@ -100,7 +100,7 @@ int main(int argc, char **argv)
     proposals = cJSON_CreateObject();
     largest = cJSON_CreateObject();
     broker_subscribe(receive);
-    broker_consume(node_name(), NULL);
+    broker_consume(node_name(), nullptr);
     control_listen(on_control);
     keyboard_open(submit);
     return node_run();

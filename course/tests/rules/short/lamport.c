@@ -12,7 +12,7 @@ static int number(const cJSON *object, const char *field)
 {
     const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, field);
 
-    return item != NULL ? item->valueint : 0;
+    return item != nullptr ? item->valueint : 0;
 }
 
 static bool is_older(const cJSON *one, const cJSON *other)
@@ -25,12 +25,12 @@ static bool is_older(const cJSON *one, const cJSON *other)
 
 static void deliver_in_order(void)
 {
-    while (held->child != NULL) {
+    while (held->child != nullptr) {
         cJSON *oldest = held->child;
-        for (cJSON *each = oldest; each != NULL; each = each->next) {
+        for (cJSON *each = oldest; each != nullptr; each = each->next) {
             oldest = is_older(each, oldest) ? each : oldest;
         }
-        bool lacks_ack = node_member(number(acks, command_string(oldest, "message_uuid"))) != NULL;
+        bool lacks_ack = node_member(number(acks, command_string(oldest, "message_uuid"))) != nullptr;
         if (lacks_ack) {
             return;
         }
@@ -66,7 +66,7 @@ static void on_ack(cJSON *ack)
 
 int main(int argc, char **argv)
 {
-    static const char *const roles[] = {"node", NULL};
+    static const char *const roles[] = {"node", nullptr};
 
     node_start(argc, argv, roles);
     broker_connect("kv_commands");

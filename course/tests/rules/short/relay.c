@@ -27,7 +27,7 @@ static void receive(cJSON *command)
 
 int main(int argc, char **argv)
 {
-    static const char *const roles[] = {"node", NULL};
+    static const char *const roles[] = {"node", nullptr};
 
     node_start(argc, argv, roles);
     seen = cJSON_CreateObject();

@@ -15,7 +15,7 @@ static struct exercise exercise;
 
 static void parse(const char *settings)
 {
-    struct error error = {0};
+    struct error error = {};
 
     exercise_parse(&exercise, text_of(settings), "exercise.txt", &error);
     assert_string_equal(error.text, "");
@@ -23,9 +23,8 @@ static void parse(const char *settings)
 
 /* ---- settings ---- */
 
-static void each_level_starts_from_the_defaults(void **state)
+static void each_level_starts_from_the_defaults(void **)
 {
-    (void)state;
     parse("guarantee done progress: all is done | tudo é feito  # a comment\n" HEAD "client 2 at any: ask\n"
           "level hard\n network loses within=50\n crashes 2 stop or restart except node1\n skip done\n"
           " client exactly 1 at node2: go to=$other n=7 word=x up=$running, await went\n"
@@ -51,9 +50,8 @@ static void each_level_starts_from_the_defaults(void **state)
     assert_string_equal(easy->title.portuguese, "Easy");
 }
 
-static void unique_values_never_repeat(void **state)
+static void unique_values_never_repeat(void **)
 {
-    (void)state;
     parse(HEAD "finally put value=$unique");
     assert_non_null(
         strstr(request_make(&exercise.levels[0].finally, (struct request_variables){25})->string, "\"z\""));
@@ -61,9 +59,8 @@ static void unique_values_never_repeat(void **state)
         strstr(request_make(&exercise.levels[0].finally, (struct request_variables){26})->string, "\"aa\""));
 }
 
-static void the_values_of_a_cycle_take_turns(void **state)
+static void the_values_of_a_cycle_take_turns(void **)
 {
-    (void)state;
     static const char *const bodies[] = {"{\"type\":\"put\",\"n\":10}", "{\"type\":\"put\",\"n\":\"x\"}"};
 
     parse(HEAD "finally put n=$cycle(10|x)");
@@ -73,9 +70,8 @@ static void the_values_of_a_cycle_take_turns(void **state)
     }
 }
 
-static void a_final_request_is_made_for_each_value(void **state)
+static void a_final_request_is_made_for_each_value(void **)
 {
-    (void)state;
     static const char *const bodies[] = {"{\"type\":\"get\",\"k\":\"x\"}", "{\"type\":\"get\",\"k\":\"y\"}"};
 
     parse(HEAD "finally get k=$each(x|y)");
@@ -86,9 +82,8 @@ static void a_final_request_is_made_for_each_value(void **state)
     }
 }
 
-static void a_mistake_is_reported_with_its_line(void **state)
+static void a_mistake_is_reported_with_its_line(void **)
 {
-    (void)state;
     static const struct {
         const char *settings, *error;
     } cases[] = {
@@ -136,7 +131,7 @@ static void a_mistake_is_reported_with_its_line(void **state)
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         assert_int_equal(exercise_parse(&exercise, text_of(cases[i].settings), "exercise.txt", &error),
                          ERROR_CONFIG);
-        if (strstr(error.text, cases[i].error) == NULL) {
+        if (strstr(error.text, cases[i].error) == nullptr) {
             fail_msg("%s", error.text);
         }
     }
@@ -155,9 +150,8 @@ static uint64_t digest_of(const char *answer)
     return digest;
 }
 
-static void equal_reactions_may_differ_in_order_and_prints(void **state)
+static void equal_reactions_may_differ_in_order_and_prints(void **)
 {
-    (void)state;
     uint64_t digest = digest_of("[[\"cancel\",\"a\"],[\"cancel\",\"b\"]]");
     struct text wrong;
 
@@ -167,23 +161,21 @@ static void equal_reactions_may_differ_in_order_and_prints(void **state)
     assert_true(text_is(wrong, "[\"timer\",\"t\",\"soon\"]"));
 }
 
-static void a_body_is_shown_without_quotes_or_control_characters(void **state)
+static void a_body_is_shown_without_quotes_or_control_characters(void **)
 {
-    (void)state;
-    struct buffer out = {0};
+    struct buffer out = {};
 
     body_show(&out, text_of("{\"n\":[1,\"a b\",{\"k\":null}],\"type\":\"\\u00e9\\u001b\",\"e\":\"\"}"));
     assert_string_equal(buffer_string(&out), "é? n=[1,\"a b\",{k=null}] e=\"\"");
     buffer_free(&out);
 }
 
-static void a_trace_survives_a_round_trip_and_a_cut_one_is_refused(void **state)
+static void a_trace_survives_a_round_trip_and_a_cut_one_is_refused(void **)
 {
-    (void)state;
     struct trace trace = {.size = 3, .givens = {0, 1, 0}, .ends_calmly = true};
-    struct trace read = {0};
-    struct buffer first = {0};
-    struct buffer second = {0};
+    struct trace read = {};
+    struct buffer first = {};
+    struct buffer second = {};
 
     parse(HEAD "given vote yes no");
     trace_insert(&trace, 0,
@@ -201,12 +193,11 @@ static void a_trace_survives_a_round_trip_and_a_cut_one_is_refused(void **state)
     buffer_free(&second);
 }
 
-static void a_timer_lasts_its_time_on_a_clock_that_drifts(void **state)
+static void a_timer_lasts_its_time_on_a_clock_that_drifts(void **)
 {
-    (void)state;
     struct trace trace = {.size = 3, .clock_leads_ms = {0, -70, 5}, .clock_drifts_ppm = {0, -33333, 10000}};
-    struct trace read = {0};
-    struct buffer text = {0};
+    struct trace read = {};
+    struct buffer text = {};
 
     parse(HEAD "network within=9\nclocks offset=70 drift=40000 except node1");
     trace_write(&trace, &exercise, &text);
@@ -273,7 +264,7 @@ static void add_to_both(struct twin *twin, int node, bool is_delivery, int value
 static void make_run(struct twin *twin, struct random *random)
 {
     int senders[VALUES_MAX];
-    unsigned delivered[GROUP] = {0};
+    unsigned delivered[GROUP] = {};
     int values = 0;
 
     for (int node = 0; node < GROUP; node++) {
@@ -294,23 +285,22 @@ static void make_run(struct twin *twin, struct random *random)
     history_complete(&twin->history);
 }
 
-static void the_orders_agree_with_the_judge(void **state)
+static void the_orders_agree_with_the_judge(void **)
 {
-    (void)state;
     static const enum decider orders[] = {BY_FIFO, BY_CAUSAL, BY_TOTAL};
     static const enum guarantee guarantees[] = {GUARANTEE_FIFO, GUARANTEE_CAUSAL, GUARANTEE_TOTAL};
-    unsigned outcomes[COUNT_OF(orders)][2] = {0};
+    unsigned outcomes[COUNT_OF(orders)][2] = {};
     struct random random = {1};
-    struct buffer why = {0};
+    struct buffer why = {};
 
     for (int run = 0; run < 1000; run++) {
-        struct twin twin = {0};
+        struct twin twin = {};
         struct judgement judgement;
         make_run(&twin, &random);
         judge(&twin.history, &judgement);
         for (size_t i = 0; i < COUNT_OF(orders); i++) {
             bool holds =
-                orders_judge(orders[i], &twin.observations, &why, &(struct run_proof){0}) == ORDER_HOLDS;
+                orders_judge(orders[i], &twin.observations, &why, &(struct run_proof){}) == ORDER_HOLDS;
             assert_int_equal(holds, judgement.verdicts[guarantees[i]].outcome != OUTCOME_VIOLATED);
             outcomes[i][holds]++;
         }

@@ -52,7 +52,7 @@ int scene_find_card(const struct scene *scene, struct text name)
             return i;
         }
     }
-    if (scene->plan == NULL) {
+    if (scene->plan == nullptr) {
         return SCENE_NO_CARD;
     }
     unsigned node = part_plan_find_alias(scene->plan, (unsigned)scene->card_count, name);
@@ -105,10 +105,8 @@ int cue_check_end(struct text rest, struct error *error)
     return 0;
 }
 
-static int read_nothing(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
+static int read_nothing(const struct scene *, struct text rest, struct cue *, struct error *error)
 {
-    (void)scene;
-    (void)cue;
     return cue_check_end(rest, error);
 }
 
@@ -214,7 +212,7 @@ static int read_lull(const struct scene *scene, struct text rest, struct cue *cu
 
 static bool has_equals_sign(struct text text)
 {
-    return memchr(text.bytes, '=', text.length) != NULL;
+    return memchr(text.bytes, '=', text.length) != nullptr;
 }
 
 static int set_assignment(struct cue *cue, struct text key, struct text value, struct error *error)
@@ -351,9 +349,8 @@ static int read_ask(const struct scene *scene, struct text rest, struct cue *cue
     return cue_copy(cue->key, sizeof cue->key, key, error);
 }
 
-static int read_answer(const struct scene *scene, struct text rest, struct cue *cue, struct error *error)
+static int read_answer(const struct scene *, struct text rest, struct cue *cue, struct error *error)
 {
-    (void)scene;
     cue->is_right = text_skip(&rest, "*");
     return cue_read_phrase(rest, &cue->phrase, error);
 }

@@ -64,7 +64,7 @@ static int read_part(struct scene *scene, struct text rest, struct error *error)
 
     text_copy(name, sizeof name, typed_take_word(&rest));
     const struct part_plan *plan = part_plan_find(name);
-    if (plan == NULL || plan->shares) {
+    if (plan == nullptr || plan->shares) {
         return error_set(error, ERROR_CONFIG, "a scene's part must be one of parte1 to parte5, or paxos");
     }
     if (read_counts(scene, part_is_paxos(plan), rest, error) != 0) {
@@ -116,7 +116,7 @@ static int read_program(struct scene *scene, struct text rest, struct error *err
 /* True if a file of that name stays inside its folder. */
 static bool is_inner_path(const char *path)
 {
-    return path[0] != '/' && strstr(PATH_OF("/%s/", path), "/../") == NULL;
+    return path[0] != '/' && strstr(PATH_OF("/%s/", path), "/../") == nullptr;
 }
 
 /* Adds a line to the text of the last program. `line` follows the "|", and keeps its spaces. */
@@ -245,7 +245,7 @@ static int read_level(struct scene *scene, struct text rest, struct error *error
 
 typedef int head_reader(struct scene *scene, struct text rest, struct error *error);
 
-/* Returns NULL if no line of the head starts with that word here. */
+/* Returns nullptr if no line of the head starts with that word here. */
 static head_reader *find_head_reader(const struct scene *scene, struct text word)
 {
     bool has_subject = scene->card_count > 0;
@@ -276,7 +276,7 @@ static head_reader *find_head_reader(const struct scene *scene, struct text word
             return lines[i].read;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- the steps ---- */
@@ -295,7 +295,7 @@ static int read_line(struct scene *scene, struct text line, unsigned number, str
     if (cue_check_characters(line, error) != 0) {
         return error->code;
     }
-    if (read_head != NULL) {
+    if (read_head != nullptr) {
         return read_head(scene, rest, error);
     }
     if (scene->card_count == 0 || (scene->steps == 0 && !is_step)) {
@@ -337,7 +337,7 @@ static void check_sequence(const struct scene *scene, struct buffer *mistakes)
 
     for (size_t i = 0; i < scene->count; i++) {
         const struct cue *cue = &scene->cues[i];
-        struct error error = {0};
+        struct error error = {};
         if (cue->verb == CUE_HOLD) {
             holds = cue->text[0] != '\0';
         } else if ((cue_moves_message(cue) || cue->verb == CUE_TIME) && !holds) {
@@ -363,7 +363,7 @@ static void check_sequence(const struct scene *scene, struct buffer *mistakes)
 
 bool scene_parse(struct scene *scene, const char *path, struct text text, struct buffer *mistakes)
 {
-    struct error error = {0};
+    struct error error = {};
 
     *scene = (struct scene){.path = memory_copy_text(path, strlen(path))};
     text = typed_without_mark(text);
@@ -401,7 +401,7 @@ const char *scene_subject(const struct scene *scene)
 char *scene_locate(const struct scene *scene, const char *name, char path[PATH_MAX])
 {
     const char *slash = strrchr(scene->path, '/');
-    bool is_relative = name[0] != '/' && slash != NULL && !scene->is_free_play;
+    bool is_relative = name[0] != '/' && slash != nullptr && !scene->is_free_play;
     int folder_length = is_relative ? (int)(slash + 1 - scene->path) : 0;
 
     return path_format(path, "%.*s%s", folder_length, scene->path, name);

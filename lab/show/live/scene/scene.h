@@ -99,7 +99,7 @@ struct scene {
     struct part_member cards[SCENE_MEMBERS_MAX]; /* the processes that the page shows */
     int card_count;
 
-    const struct part_plan *plan; /* NULL for an exercise */
+    const struct part_plan *plan; /* nullptr for an exercise */
     unsigned members[MEMBER_KINDS];
     const char *quorum;             /* the chat's QUORUM */
     char rule[1024], replaces[128]; /* a student's file or folder, and the source that the file replaces */
@@ -143,17 +143,17 @@ char *scene_locate(const struct scene *scene, const char *name, char path[PATH_M
 
 static inline bool scene_is_exercise(const struct scene *scene)
 {
-    return scene->plan == NULL;
+    return scene->plan == nullptr;
 }
 
 static inline bool scene_is_chat(const struct scene *scene)
 {
-    return scene->plan != NULL && part_is_chat(scene->plan);
+    return scene->plan != nullptr && part_is_chat(scene->plan);
 }
 
 static inline bool scene_is_paxos(const struct scene *scene)
 {
-    return scene->plan != NULL && part_is_paxos(scene->plan);
+    return scene->plan != nullptr && part_is_paxos(scene->plan);
 }
 
 static inline bool cue_moves_message(const struct cue *cue)

@@ -21,7 +21,7 @@ static void add_mistake(struct scene_list *list, const struct error *error)
 
 static bool add_text(struct scene_list *list, const char *path, struct text text)
 {
-    struct buffer mistakes = {0};
+    struct buffer mistakes = {};
     bool is_valid = scene_parse(memory_add(list->items, list->count, list->capacity), path, text, &mistakes);
 
     buffer_add_text(&list->mistakes, buffer_text(&mistakes));
@@ -31,7 +31,7 @@ static bool add_text(struct scene_list *list, const char *path, struct text text
 
 static bool add_file(struct scene_list *list, const char *path)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
     int reason = file_read(path, SCENE_FILE_MAX, &text);
     bool is_valid = false;
 
@@ -59,7 +59,7 @@ static bool add_free_play(struct scene_list *list, const char *name, struct buff
 
 static bool add_part(struct scene_list *list, const struct part_plan *plan)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     buffer_add_format(&text, "title Free play | Modo livre\npart %s\n", plan->name);
     if (part_is_chat(plan)) {
@@ -81,7 +81,7 @@ static bool add_part(struct scene_list *list, const struct part_plan *plan)
 
 static bool add_exercise(struct scene_list *list, const char *name, char *const *files, int count)
 {
-    struct buffer text = {0};
+    struct buffer text = {};
 
     if (count == 0) {
         struct error error;
@@ -110,7 +110,7 @@ static void find_top(char top[PATH_MAX])
     char programs[PATH_MAX] = "";
 
     if (!run_find_sources(top, PATH_MAX)) {
-        run_program_folder(programs, sizeof programs, NULL);
+        run_program_folder(programs, sizeof programs, nullptr);
         path_format(top, "%s/../share/doc/ordem", programs);
     }
 }
@@ -160,8 +160,8 @@ static bool add_bundled_scene(struct scene_list *list, const char *name)
 
 static bool add_rest_of_folder(struct scene_list *list, const char *folder)
 {
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, NULL, alphasort);
+    struct dirent **entries = nullptr;
+    int count = scandir(folder, &entries, nullptr, alphasort);
     bool is_valid = true;
 
     for (int i = 0; i < count; i++) {
@@ -177,7 +177,7 @@ static bool add_bundled_scenes(struct scene_list *list)
 {
     char top[PATH_MAX];
     char path[PATH_MAX];
-    struct buffer order = {0};
+    struct buffer order = {};
     bool is_valid = true;
 
     if (find_bundled("order.txt", path)) {
@@ -209,7 +209,7 @@ static bool add_argument(struct scene_list *list, const char *name)
     const struct part_plan *plan = part_plan_find(name);
     char bundled[PATH_MAX];
 
-    if (plan != NULL) {
+    if (plan != nullptr) {
         return add_part(list, plan);
     }
     bool has_extension = fnmatch("*.scene", name, 0) == 0;
@@ -225,7 +225,7 @@ bool scene_list_read(struct scene_list *list, char *const *arguments, int count)
     if (count == 0) {
         return add_bundled_scenes(list);
     }
-    if (part_plan_find(arguments[0]) == NULL && course_names_exercise(arguments, count)) {
+    if (part_plan_find(arguments[0]) == nullptr && course_names_exercise(arguments, count)) {
         return add_exercise(list, arguments[0], arguments + 1, count - 1);
     }
     for (int i = 0; i < count; i++) {

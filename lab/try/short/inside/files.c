@@ -28,7 +28,7 @@ int __real_unlink(const char *path);
 /* Gives up on a path outside the run's folder, because other runs would share that file. */
 static void check_path(const char *path)
 {
-    bool leaves_folder = path[0] == '/' || strstr(path, "../") != NULL || strcmp(path, "..") == 0;
+    bool leaves_folder = path[0] == '/' || strstr(path, "../") != nullptr || strcmp(path, "..") == 0;
 
     if (leaves_folder && strcmp(path, "/dev/null") != 0) {
         inside_give_up(_("Each run has a folder of its own. Name the file without / or .. before it."));
@@ -47,7 +47,7 @@ FILE *__wrap_fopen(const char *path, const char *mode)
 
 FILE *__wrap_freopen(const char *path, const char *mode, FILE *file)
 {
-    if (path != NULL) {
+    if (path != nullptr) {
         check_path(path);
     }
     file = __real_freopen(path, mode, file);
@@ -100,7 +100,7 @@ static bool is_written_file(int file)
 
 int __wrap_fflush(FILE *file)
 {
-    bool changes = file == NULL || is_written_file(fileno(file));
+    bool changes = file == nullptr || is_written_file(fileno(file));
     int result = __real_fflush(file);
 
     if (changes) {
@@ -172,9 +172,8 @@ int __wrap_unlink(const char *path)
 }
 
 /* kill -9 loses only what the process has not passed to the kernel, so fsync changes nothing. */
-int __wrap_fsync(int file)
+int __wrap_fsync(int)
 {
-    (void)file;
     return 0;
 }
 

@@ -13,12 +13,11 @@ struct handler {
     datagram_handler *of_bytes;
 };
 
-static void on_message(void *context, const char *bytes, size_t length, unsigned request)
+static void on_message(void *context, const char *bytes, size_t length, unsigned)
 {
     const struct handler *handler = context;
 
-    (void)request;
-    if (handler->of_bytes != NULL) {
+    if (handler->of_bytes != nullptr) {
         handler->of_bytes(bytes, length);
     } else {
         network_arrive(bytes, length, handler->of_commands);
@@ -62,9 +61,8 @@ static const char *queue_address(const char *queue)
     return address;
 }
 
-void broker_connect(const char *exchange)
+void broker_connect(const char *)
 {
-    (void)exchange;
     if (is_connected) {
         inside_refuse(_("Call broker_connect only once: a process has one exchange."));
     }
@@ -101,9 +99,8 @@ void broker_consume(const char *queue, command_handler *handler)
 
 static bool has_joined;
 
-void multicast_open(int port, datagram_handler *handler)
+void multicast_open(int, datagram_handler *handler)
 {
-    (void)port;
     has_joined = true;
     listen_at(ADDRESS_MULTICAST, (struct handler){.of_bytes = handler});
 }

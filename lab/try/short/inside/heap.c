@@ -22,7 +22,7 @@ void *__wrap_malloc(size_t size)
         inside_refuse(_("This process keeps allocating memory. Is there an endless loop?"));
     }
     void *memory = __real_malloc(size);
-    return memory != NULL ? memset(memory, POISON, size < poisoned_max ? size : poisoned_max) : NULL;
+    return memory != nullptr ? memset(memory, POISON, size < poisoned_max ? size : poisoned_max) : nullptr;
 }
 
 /* A freed block ends with a mark, by which a second free is noticed. */
@@ -30,7 +30,7 @@ void __wrap_free(void *memory)
 {
     static const unsigned char mark[] = {POISON, 'f', 'r', 'e', 'e', 'd', POISON, POISON};
 
-    if (memory == NULL) {
+    if (memory == nullptr) {
         return;
     }
     size_t size = malloc_usable_size(memory);

@@ -26,8 +26,8 @@ extern struct short_incarnation inside_incarnation;
 
 /* Both end the process, and the report names the student's line. After a mistake of the program, the run
  * fails. If the simulation lacks something, the program gets no verdict. */
-_Noreturn void inside_refuse(const char *mistake);
-_Noreturn void inside_give_up(const char *remedy);
+[[noreturn]] void inside_refuse(const char *mistake);
+[[noreturn]] void inside_give_up(const char *remedy);
 
 /* Gets a message for a listener, with the `context` of inside_listen. */
 typedef void inside_receiver(void *context, const char *bytes, size_t length, unsigned request);

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-static _Noreturn void give_up(const char *function, const char *remedy)
+[[noreturn]] static void give_up(const char *function, const char *remedy)
 {
     char text[sizeof inside_incarnation.mailbox->unsupported];
 

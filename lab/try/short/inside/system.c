@@ -19,9 +19,8 @@ static struct timespec read_clock(void)
     return (struct timespec){FIRST_SECOND + (time_t)(now_us / MILLION), (long)(now_us % MILLION) * 1000};
 }
 
-int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
+int __wrap_clock_gettime(clockid_t, struct timespec *time)
 {
-    (void)clock;
     *time = read_clock();
     return 0;
 }
@@ -32,11 +31,10 @@ int __wrap_timespec_get(struct timespec *time, int base)
     return base;
 }
 
-int __wrap_gettimeofday(struct timeval *time, void *zone)
+int __wrap_gettimeofday(struct timeval *time, void *)
 {
     struct timespec now = read_clock();
 
-    (void)zone;
     *time = (struct timeval){now.tv_sec, now.tv_nsec / 1000};
     return 0;
 }
@@ -45,7 +43,7 @@ time_t __wrap_time(time_t *out)
 {
     time_t now = read_clock().tv_sec;
 
-    if (out != NULL) {
+    if (out != nullptr) {
         *out = now;
     }
     return now;
@@ -63,9 +61,8 @@ unsigned __wrap_sleep(unsigned seconds)
     return 0;
 }
 
-int __wrap_nanosleep(const struct timespec *time, struct timespec *rest)
+int __wrap_nanosleep(const struct timespec *time, struct timespec *)
 {
-    (void)rest;
     inside_incarnation.mailbox->now_us += (uint64_t)time->tv_sec * MILLION + (uint64_t)time->tv_nsec / 1000;
     return 0;
 }
@@ -86,9 +83,8 @@ void inside_fill_randomly(void *bytes, size_t size)
     }
 }
 
-ssize_t __wrap_getrandom(void *bytes, size_t size, unsigned flags)
+ssize_t __wrap_getrandom(void *bytes, size_t size, unsigned)
 {
-    (void)flags;
     inside_fill_randomly(bytes, size);
     return (ssize_t)size;
 }

@@ -56,11 +56,10 @@ void *zmq_ctx_new(void)
     return &inside_incarnation;
 }
 
-void *zmq_socket(void *context, int type_)
+void *zmq_socket(void *, int type_)
 {
     struct socket *socket = allocate(sizeof *socket);
 
-    (void)context;
     if (type_ != ZMQ_PUB && type_ != ZMQ_SUB && type_ != ZMQ_REP) {
         inside_give_up(_("In the simulation, servers must communicate through ZMQ_PUB and ZMQ_SUB."));
     }
@@ -76,7 +75,7 @@ static void on_message(void *context, const char *bytes, size_t length, unsigned
 
     *message = (struct arrived){.request = request, .length = length};
     memcpy(message->bytes, bytes, length);
-    while (*end != NULL) {
+    while (*end != nullptr) {
         end = &(*end)->next;
     }
     *end = message;
@@ -104,7 +103,7 @@ static long port_of(const char *address)
 {
     const char *colon = strrchr(address, ':');
 
-    return colon != NULL ? strtol(colon + 1, NULL, 10) : 0;
+    return colon != nullptr ? strtol(colon + 1, nullptr, 10) : 0;
 }
 
 int zmq_connect(void *s_, const char *addr_)
@@ -134,7 +133,7 @@ int zmq_disconnect(void *s_, const char *addr_)
     for (size_t p = 0; p < socket->port_count; p++) {
         if (socket->ports[p] == port_of(addr_)) {
             socket->ports[p] = socket->ports[--socket->port_count];
-            socket->unread = NULL;
+            socket->unread = nullptr;
             listen_again(socket);
             return 0;
         }
@@ -168,7 +167,7 @@ int zmq_setsockopt(void *s_, int option_, const void *optval_, size_t optvallen_
 
 static bool is_readable(const struct socket *socket)
 {
-    return socket->unread != NULL && !socket->owes_answer;
+    return socket->unread != nullptr && !socket->owes_answer;
 }
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): ZeroMQ declares it so */
@@ -177,7 +176,7 @@ int zmq_getsockopt(void *s_, int option_, void *optval_, size_t *optvallen_)
     const struct socket *socket = s_;
     int value = 0;
 
-    if (socket == NULL || *optvallen_ < sizeof value) {
+    if (socket == nullptr || *optvallen_ < sizeof value) {
         return fail(EINVAL);
     }
     if (option_ == ZMQ_TYPE) {
@@ -206,7 +205,7 @@ int zmq_send(void *s_, const void *buf_, size_t len_, int flags_)
 {
     struct socket *socket = s_;
 
-    if (socket == NULL) {
+    if (socket == nullptr) {
         return fail(ENOTSOCK);
     }
     if ((flags_ & ZMQ_SNDMORE) != 0) {
@@ -246,26 +245,24 @@ int zmq_msg_close(zmq_msg_t *msg_)
 
 void *zmq_msg_data(zmq_msg_t *msg_)
 {
-    return arrived_in(msg_) != NULL ? arrived_in(msg_)->bytes : NULL;
+    return arrived_in(msg_) != nullptr ? arrived_in(msg_)->bytes : nullptr;
 }
 
 size_t zmq_msg_size(const zmq_msg_t *msg_)
 {
-    return arrived_in(msg_) != NULL ? arrived_in(msg_)->length : 0;
+    return arrived_in(msg_) != nullptr ? arrived_in(msg_)->length : 0;
 }
 
-int zmq_msg_more(const zmq_msg_t *msg_)
+int zmq_msg_more(const zmq_msg_t *)
 {
-    (void)msg_;
     return 0;
 }
 
-int zmq_msg_recv(zmq_msg_t *msg_, void *s_, int flags_)
+int zmq_msg_recv(zmq_msg_t *msg_, void *s_, int)
 {
     struct socket *socket = s_;
     void *message = socket->unread;
 
-    (void)flags_;
     if (!is_readable(socket)) {
         return fail(EAGAIN);
     }

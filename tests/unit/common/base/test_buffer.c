@@ -7,23 +7,21 @@
 #include <stdio.h>
 #include <string.h>
 
-static void an_unused_buffer_is_an_empty_text_and_may_be_freed(void **state)
+static void an_unused_buffer_is_an_empty_text_and_may_be_freed(void **)
 {
-    (void)state;
-    struct buffer buffer = {0};
+    struct buffer buffer = {};
 
     assert_int_equal(buffer_text(&buffer).length, 0);
-    buffer_add(&buffer, NULL, 0);
+    buffer_add(&buffer, nullptr, 0);
     buffer_add_string(&buffer, "");
     assert_int_equal(buffer.length, 0);
     buffer_free(&buffer);
     buffer_free(&buffer);
 }
 
-static void a_hundred_thousand_bytes_keep_their_order(void **state)
+static void a_hundred_thousand_bytes_keep_their_order(void **)
 {
-    (void)state;
-    struct buffer buffer = {0};
+    struct buffer buffer = {};
 
     for (int i = 0; i < 100000; i++) {
         buffer_add_char(&buffer, (char)(i % 251));
@@ -36,10 +34,9 @@ static void a_hundred_thousand_bytes_keep_their_order(void **state)
     buffer_free(&buffer);
 }
 
-static void a_buffer_may_hold_nul_bytes(void **state)
+static void a_buffer_may_hold_nul_bytes(void **)
 {
-    (void)state;
-    struct buffer buffer = {0};
+    struct buffer buffer = {};
 
     buffer_add(&buffer, "a\0b", 3);
     buffer_add_char(&buffer, '\0');
@@ -48,10 +45,9 @@ static void a_buffer_may_hold_nul_bytes(void **state)
     buffer_free(&buffer);
 }
 
-static void a_cleared_buffer_keeps_its_memory(void **state)
+static void a_cleared_buffer_keeps_its_memory(void **)
 {
-    (void)state;
-    struct buffer buffer = {0};
+    struct buffer buffer = {};
 
     buffer_add_string(&buffer, "a first content that is longer than the second");
     const char *before = buffer.bytes;
@@ -64,10 +60,9 @@ static void a_cleared_buffer_keeps_its_memory(void **state)
     buffer_free(&buffer);
 }
 
-static void reserved_room_can_be_written_to_its_last_byte(void **state)
+static void reserved_room_can_be_written_to_its_last_byte(void **)
 {
-    (void)state;
-    struct buffer buffer = {0};
+    struct buffer buffer = {};
 
     for (size_t more = 1; more < 5000; more = more * 3 + 1) {
         buffer_add_string(&buffer, "kept");
@@ -77,9 +72,8 @@ static void reserved_room_can_be_written_to_its_last_byte(void **state)
     buffer_free(&buffer);
 }
 
-static void numbers_are_written_as_printf_writes_them(void **state)
+static void numbers_are_written_as_printf_writes_them(void **)
 {
-    (void)state;
     static const int64_t numbers[] = {
         0,
         1,
@@ -99,7 +93,7 @@ static void numbers_are_written_as_printf_writes_them(void **state)
         INT64_MIN + 1,
     };
     for (size_t i = 0; i < COUNT_OF(numbers); i++) {
-        struct buffer buffer = {0};
+        struct buffer buffer = {};
         char wanted[32];
         snprintf(wanted, sizeof wanted, "%" PRId64, numbers[i]);
         buffer_add_int(&buffer, numbers[i]);
@@ -108,10 +102,9 @@ static void numbers_are_written_as_printf_writes_them(void **state)
     }
 }
 
-static void formatted_text_may_exceed_the_capacity(void **state)
+static void formatted_text_may_exceed_the_capacity(void **)
 {
-    (void)state;
-    struct buffer buffer = {0};
+    struct buffer buffer = {};
     for (int width = 0; width < 600; width++) {
         buffer_clear(&buffer);
         buffer_add_char(&buffer, '<');
@@ -125,10 +118,9 @@ static void formatted_text_may_exceed_the_capacity(void **state)
     }
 }
 
-static void the_nul_of_a_string_is_not_part_of_the_content(void **state)
+static void the_nul_of_a_string_is_not_part_of_the_content(void **)
 {
-    (void)state;
-    struct buffer buffer = {0};
+    struct buffer buffer = {};
 
     assert_string_equal(buffer_string(&buffer), "");
     buffer_add_string(&buffer, "abc");

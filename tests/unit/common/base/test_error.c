@@ -6,9 +6,8 @@
 #include <errno.h>
 #include <string.h>
 
-static void a_sentence_is_set_with_its_code(void **state)
+static void a_sentence_is_set_with_its_code(void **)
 {
-    (void)state;
     struct error error;
 
     assert_int_equal(error_set(&error, ERROR_CONFIG, "%s is \"%s\"", "X", "olá\n"), ERROR_CONFIG);
@@ -17,9 +16,8 @@ static void a_sentence_is_set_with_its_code(void **state)
     assert_string_equal(error.words, error.text); /* this test has selected no language */
 }
 
-static void reasons_are_appended_after_colons(void **state)
+static void reasons_are_appended_after_colons(void **)
 {
-    (void)state;
     struct error cause;
     struct error error;
 
@@ -35,9 +33,8 @@ static void reasons_are_appended_after_colons(void **state)
     assert_non_null(strstr(error.text, ": an unknown error"));
 }
 
-static void a_long_error_is_cut_and_stays_valid_utf8(void **state)
+static void a_long_error_is_cut_and_stays_valid_utf8(void **)
 {
-    (void)state;
     struct error error;
     char name[1000];
 
@@ -52,18 +49,16 @@ static void a_long_error_is_cut_and_stays_valid_utf8(void **state)
     assert_true(text_is_utf8(text_of(error.text)) && text_is_utf8(text_of(error.words)));
 }
 
-static void the_error_argument_may_be_null(void **state)
+static void the_error_argument_may_be_null(void **)
 {
-    (void)state;
-    assert_int_equal(error_set(NULL, ERROR_FULL, "no room"), ERROR_FULL);
-    error_because(NULL, "a reason");
-    error_because_errno(NULL, EACCES);
-    error_because_of(NULL, &(struct error){.text = "x", .words = "y"});
+    assert_int_equal(error_set(nullptr, ERROR_FULL, "no room"), ERROR_FULL);
+    error_because(nullptr, "a reason");
+    error_because_errno(nullptr, EACCES);
+    error_because_of(nullptr, &(struct error){.text = "x", .words = "y"});
 }
 
-static void setting_an_error_does_not_change_errno(void **state)
+static void setting_an_error_does_not_change_errno(void **)
 {
-    (void)state;
     struct error error;
 
     errno = EACCES;

@@ -3,9 +3,8 @@
 
 #include "tests/unit/unit.h"
 
-static void splitmix64_gives_its_published_numbers(void **state)
+static void splitmix64_gives_its_published_numbers(void **)
 {
-    (void)state;
     struct random random = {1234567};
 
     assert_true(random_next(&random) == 6457827717110365317U);
@@ -15,19 +14,17 @@ static void splitmix64_gives_its_published_numbers(void **state)
     assert_true(random_next(&random) == 16408922859458223821U);
 }
 
-static void fnv_1a_gives_its_published_numbers(void **state)
+static void fnv_1a_gives_its_published_numbers(void **)
 {
-    (void)state;
     assert_true(random_hash(TEXT("")) == 0xCBF29CE484222325U);
-    assert_true(random_hash((struct text){0}) == 0xCBF29CE484222325U);
+    assert_true(random_hash((struct text){}) == 0xCBF29CE484222325U);
     assert_true(random_hash(TEXT("a")) == 0xAF63DC4C8601EC8CU);
     assert_true(random_hash(TEXT("foobar")) == 0x85944171F73967E8U);
     assert_true(random_hash(TEXT("a\0")) != random_hash(TEXT("a")));
 }
 
-static void random_unit_is_uniform_and_below_one(void **state)
+static void random_unit_is_uniform_and_below_one(void **)
 {
-    (void)state;
     struct random random = {7};
     double sum = 0;
 
@@ -39,11 +36,10 @@ static void random_unit_is_uniform_and_below_one(void **state)
     assert_true(sum > 49500 && sum < 50500); /* five standard deviations are 456 */
 }
 
-static void random_below_is_uniform(void **state)
+static void random_below_is_uniform(void **)
 {
-    (void)state;
-    struct random random = {0};
-    unsigned counts[7] = {0};
+    struct random random = {};
+    unsigned counts[7] = {};
 
     for (int i = 0; i < 70000; i++) {
         uint64_t drawn = random_below(&random, 7);
@@ -55,9 +51,8 @@ static void random_below_is_uniform(void **state)
     }
 }
 
-static void random_below_accepts_the_smallest_and_largest_bounds(void **state)
+static void random_below_accepts_the_smallest_and_largest_bounds(void **)
 {
-    (void)state;
     struct random random = {3};
 
     assert_true(random_below(&random, 0) == 0);
@@ -65,9 +60,8 @@ static void random_below_accepts_the_smallest_and_largest_bounds(void **state)
     assert_true(random_below(&random, UINT64_MAX) < UINT64_MAX);
 }
 
-static void mixed_seeds_differ_and_their_order_matters(void **state)
+static void mixed_seeds_differ_and_their_order_matters(void **)
 {
-    (void)state;
     static uint64_t mixed[64 * 64];
     size_t count = 0;
 

@@ -24,10 +24,9 @@ static bool knows(const struct recent *recent, uint64_t which, int64_t number)
     return recent_find(recent, text_of(uuid.text), &found) && found == number;
 }
 
-static void an_empty_table_finds_nothing(void **state)
+static void an_empty_table_finds_nothing(void **)
 {
-    (void)state;
-    struct recent recent = {0};
+    struct recent recent = {};
     struct uuid uuid = uuid_of(1);
     int64_t number = 5;
 
@@ -36,10 +35,9 @@ static void an_empty_table_finds_nothing(void **state)
     recent_free(&recent);
 }
 
-static void an_added_command_is_found_with_its_number(void **state)
+static void an_added_command_is_found_with_its_number(void **)
 {
-    (void)state;
-    struct recent recent = {0};
+    struct recent recent = {};
     struct uuid uuid = uuid_of(3);
 
     for (uint64_t which = 1; which <= 100; which++) {
@@ -49,24 +47,22 @@ static void an_added_command_is_found_with_its_number(void **state)
         assert_true(knows(&recent, which, (int64_t)which * 10));
     }
     assert_false(knows(&recent, 101, 1010));
-    assert_true(recent_find(&recent, text_of(uuid.text), NULL));
+    assert_true(recent_find(&recent, text_of(uuid.text), nullptr));
     recent_free(&recent);
 }
 
-static void letter_case_does_not_matter(void **state)
+static void letter_case_does_not_matter(void **)
 {
-    (void)state;
-    struct recent recent = {0};
+    struct recent recent = {};
 
     recent_add(&recent, TEXT("ABCDEF00-9F0D-4A43-BB2B-0F2F7A8B9D10"), 4);
-    assert_true(recent_find(&recent, TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10"), NULL));
+    assert_true(recent_find(&recent, TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10"), nullptr));
     recent_free(&recent);
 }
 
-static void adding_again_changes_the_number_and_takes_no_room(void **state)
+static void adding_again_changes_the_number_and_takes_no_room(void **)
 {
-    (void)state;
-    struct recent recent = {0};
+    struct recent recent = {};
 
     add(&recent, 1, 1);
     for (int64_t again = 0; again < 2 * RECENT_MAX; again++) {
@@ -77,10 +73,9 @@ static void adding_again_changes_the_number_and_takes_no_room(void **state)
     recent_free(&recent);
 }
 
-static void the_oldest_is_forgotten_for_the_newest(void **state)
+static void the_oldest_is_forgotten_for_the_newest(void **)
 {
-    (void)state;
-    struct recent recent = {0};
+    struct recent recent = {};
 
     for (uint64_t which = 0; which < RECENT_MAX; which++) {
         add(&recent, which, (int64_t)which);
@@ -101,10 +96,9 @@ static void the_oldest_is_forgotten_for_the_newest(void **state)
     recent_free(&recent);
 }
 
-static void a_freed_table_can_be_used_again(void **state)
+static void a_freed_table_can_be_used_again(void **)
 {
-    (void)state;
-    struct recent recent = {0};
+    struct recent recent = {};
 
     add(&recent, 1, 1);
     recent_free(&recent);
@@ -114,12 +108,11 @@ static void a_freed_table_can_be_used_again(void **state)
     recent_free(&recent);
 }
 
-static void a_list_restores_all_entries_and_their_age(void **state)
+static void a_list_restores_all_entries_and_their_age(void **)
 {
-    (void)state;
-    struct recent recent = {0};
-    struct recent copy = {0};
-    struct buffer list = {0};
+    struct recent recent = {};
+    struct recent copy = {};
+    struct buffer list = {};
 
     for (uint64_t which = 0; which < RECENT_MAX + 5; which++) {
         add(&recent, which, (int64_t)which);
@@ -141,12 +134,11 @@ static void a_list_restores_all_entries_and_their_age(void **state)
     recent_free(&copy);
 }
 
-static void a_list_keeps_uuids_of_other_versions(void **state)
+static void a_list_keeps_uuids_of_other_versions(void **)
 {
-    (void)state;
     struct text given = TEXT("abcdef00-9f0d-1a43-0b2b-0f2f7a8b9d10:4 00000000-0000-0000-0000-000000000000:5");
-    struct recent recent = {0};
-    struct buffer list = {0};
+    struct recent recent = {};
+    struct buffer list = {};
 
     recent_restore(&recent, given);
     recent_write(&recent, &list);
@@ -155,13 +147,12 @@ static void a_list_keeps_uuids_of_other_versions(void **state)
     recent_free(&recent);
 }
 
-static void a_list_keeps_digests_and_may_be_a_part(void **state)
+static void a_list_keeps_digests_and_may_be_a_part(void **)
 {
-    (void)state;
     const struct uuid first = uuid_of(1), second = uuid_of(2), third = uuid_of(3);
-    struct recent recent = {0};
-    struct recent copy = {0};
-    struct buffer list = {0};
+    struct recent recent = {};
+    struct recent copy = {};
+    struct buffer list = {};
 
     recent_put(&recent, text_of(first.text), 1, 11);
     recent_put(&recent, text_of(second.text), 2, UINT32_MAX);
@@ -183,9 +174,8 @@ static void a_list_keeps_digests_and_may_be_a_part(void **state)
     recent_free(&recent);
 }
 
-static void other_texts_are_not_lists(void **state)
+static void other_texts_are_not_lists(void **)
 {
-    (void)state;
     assert_true(recent_is_list(TEXT("")));
     assert_false(recent_is_list(TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10")));
     assert_false(recent_is_list(TEXT("abcdef00-9f0d-4a43-bb2b-0f2f7a8b9d10:-1")));

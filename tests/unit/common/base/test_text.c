@@ -20,9 +20,8 @@ static size_t encode(uint32_t point, char out[4])
     return length;
 }
 
-static void every_code_point_is_utf8_and_surrogates_are_not(void **state)
+static void every_code_point_is_utf8_and_surrogates_are_not(void **)
 {
-    (void)state;
     for (uint32_t point = 0; point <= 0x10FFFF; point++) {
         char bytes[4];
         size_t length = encode(point, bytes);
@@ -53,9 +52,8 @@ static bool is_one_character(const unsigned char *s, size_t length)
     return is_scalar && encode(point, again) == length && memcmp(again, s, length) == 0;
 }
 
-static void sequences_of_two_to_four_bytes_agree_with_the_reference_decoder(void **state)
+static void sequences_of_two_to_four_bytes_agree_with_the_reference_decoder(void **)
 {
-    (void)state;
     static const unsigned char tails[] = {0x00, 0x41, 0x7F, 0x80, 0x81, 0xBF, 0xC0, 0xFF};
     const size_t tail_count = sizeof tails;
     unsigned char s[4];
@@ -76,9 +74,8 @@ static void sequences_of_two_to_four_bytes_agree_with_the_reference_decoder(void
     }
 }
 
-static void overlong_forms_are_refused(void **state)
+static void overlong_forms_are_refused(void **)
 {
-    (void)state;
     assert_false(text_is_utf8(TEXT("\xC0\x80")));
     assert_false(text_is_utf8(TEXT("\xC1\xBF")));
     assert_false(text_is_utf8(TEXT("\xE0\x80\xAF")));
@@ -86,18 +83,16 @@ static void overlong_forms_are_refused(void **state)
     assert_false(text_is_utf8(TEXT("\xF0\x8F\xBF\xBF")));
 }
 
-static void nothing_above_10ffff_is_utf8(void **state)
+static void nothing_above_10ffff_is_utf8(void **)
 {
-    (void)state;
     assert_true(text_is_utf8(TEXT("\xF4\x8F\xBF\xBF")));
     assert_false(text_is_utf8(TEXT("\xF4\x90\x80\x80")));
     assert_false(text_is_utf8(TEXT("\xF5\x80\x80\x80")));
     assert_false(text_is_utf8(TEXT("\xF8\x88\x80\x80\x80")));
 }
 
-static void one_bad_byte_is_found_at_any_position(void **state)
+static void one_bad_byte_is_found_at_any_position(void **)
 {
-    (void)state;
     char text[41];
 
     for (size_t length = 1; length < sizeof text; length++) {
@@ -112,12 +107,11 @@ static void one_bad_byte_is_found_at_any_position(void **state)
     }
 }
 
-static void a_null_text_is_valid_and_empty(void **state)
+static void a_null_text_is_valid_and_empty(void **)
 {
-    (void)state;
-    assert_true(text_is_utf8((struct text){0}));
-    assert_false(text_has_control((struct text){0}));
-    assert_int_equal(text_trim((struct text){0}).length, 0);
+    assert_true(text_is_utf8((struct text){}));
+    assert_false(text_has_control((struct text){}));
+    assert_int_equal(text_trim((struct text){}).length, 0);
 }
 
 static bool is_control(uint32_t point)
@@ -125,9 +119,8 @@ static bool is_control(uint32_t point)
     return point <= 0x1F || (point >= 0x7F && point <= 0x9F);
 }
 
-static void the_65_controls_are_found_and_nothing_else_is(void **state)
+static void the_65_controls_are_found_and_nothing_else_is(void **)
 {
-    (void)state;
     for (uint32_t point = 0; point < 0x3000; point++) {
         char bytes[6] = "a";
         size_t length = 1 + encode(point, bytes + 1);
@@ -138,9 +131,8 @@ static void the_65_controls_are_found_and_nothing_else_is(void **state)
     }
 }
 
-static void a_printable_text_is_utf8_without_controls(void **state)
+static void a_printable_text_is_utf8_without_controls(void **)
 {
-    (void)state;
     for (uint32_t point = 1; point < 0x3000; point++) {
         char before[8] = "a";
         char after[8];
@@ -154,9 +146,8 @@ static void a_printable_text_is_utf8_without_controls(void **state)
     }
 }
 
-static void a_control_becomes_one_question_mark(void **state)
+static void a_control_becomes_one_question_mark(void **)
 {
-    (void)state;
     char text[] = "\x1b[31m \xC2\x9B"
                   "31m\x7F\tç";
 
@@ -164,9 +155,8 @@ static void a_control_becomes_one_question_mark(void **state)
     assert_string_equal(text, "?[31m ?31m??ç");
 }
 
-static void an_invalid_byte_becomes_a_question_mark(void **state)
+static void an_invalid_byte_becomes_a_question_mark(void **)
 {
-    (void)state;
     char cut[] = "ação \xC3";
 
     text_make_printable(cut);
@@ -176,41 +166,37 @@ static void an_invalid_byte_becomes_a_question_mark(void **state)
     assert_string_equal(last, "?");
 }
 
-static void a_character_takes_one_column(void **state)
+static void a_character_takes_one_column(void **)
 {
-    (void)state;
     assert_int_equal(text_width(TEXT("")), 0);
     assert_int_equal(text_width(TEXT("duplicação ✓")), 12);
 }
 
-static void trimming_removes_white_space_only_at_the_ends(void **state)
+static void trimming_removes_white_space_only_at_the_ends(void **)
 {
-    (void)state;
     assert_text_equal(text_trim(TEXT(" \t\r\na \t b\r\n")), TEXT("a \t b"));
     assert_text_equal(text_trim(TEXT(" \t\r\n")), TEXT(""));
     assert_text_equal(text_trim(TEXT("\0a\v")), TEXT("\0a\v"));
 }
 
-static void a_prefix_comes_first_and_bytes_are_unsigned(void **state)
+static void a_prefix_comes_first_and_bytes_are_unsigned(void **)
 {
-    (void)state;
     assert_true(text_compare(TEXT("a"), TEXT("ab")) < 0);
     assert_true(text_compare(TEXT("ab"), TEXT("a")) > 0);
     assert_true(text_compare(TEXT(""), TEXT("\0")) < 0);
     assert_true(text_compare(TEXT("z"), TEXT("é")) < 0);
     /* UTF-16 would order these the other way. */
     assert_true(text_compare(TEXT("\xEF\xBF\xBF"), TEXT("\xF0\x90\x80\x80")) < 0);
-    assert_int_equal(text_compare((struct text){0}, TEXT("")), 0);
+    assert_int_equal(text_compare((struct text){}, TEXT("")), 0);
 }
 
-static void texts_with_a_nul_are_compared_to_their_end(void **state)
+static void texts_with_a_nul_are_compared_to_their_end(void **)
 {
-    (void)state;
     assert_false(text_equal(TEXT("a\0b"), TEXT("a\0c")));
     assert_false(text_equal(TEXT("a"), TEXT("a\0")));
     assert_true(text_equal(TEXT("a\0b"), TEXT("a\0b")));
-    assert_true(text_equal((struct text){0}, TEXT("")));
-    assert_null(text_of(NULL).bytes);
+    assert_true(text_equal((struct text){}, TEXT("")));
+    assert_null(text_of(nullptr).bytes);
 }
 
 static void assert_number(const char *text, int64_t least, int64_t most, bool good, int64_t wanted)
@@ -223,9 +209,8 @@ static void assert_number(const char *text, int64_t least, int64_t most, bool go
     }
 }
 
-static void a_whole_number_is_digits_and_nothing_else(void **state)
+static void a_whole_number_is_digits_and_nothing_else(void **)
 {
-    (void)state;
     static const char *const wrong[] = {"",    "-",   "+1", " 1", "1 ", "1.0",  "1e3",
                                         "0x1", "--1", "1-", "/",  ":",  "\xff", "\xb1"};
 
@@ -246,9 +231,8 @@ static void a_whole_number_is_digits_and_nothing_else(void **state)
     assert_number("-9223372036854775809", INT64_MIN, 0, false, 0);
 }
 
-static void a_percent_escape_needs_two_digits_within_the_text(void **state)
+static void a_percent_escape_needs_two_digits_within_the_text(void **)
 {
-    (void)state;
     size_t at = 1;
     char byte = 'x';
 
@@ -259,22 +243,20 @@ static void a_percent_escape_needs_two_digits_within_the_text(void **state)
     assert_true(at == 3 && byte == '/');
 }
 
-static void a_copy_is_cut_to_its_buffer(void **state)
+static void a_copy_is_cut_to_its_buffer(void **)
 {
-    (void)state;
     char room[4];
 
     text_copy(room, sizeof room, text_of("abcdef"));
     assert_string_equal(room, "abc");
     text_copy(room, sizeof room, (struct text){"abcdef", 2});
     assert_string_equal(room, "ab");
-    text_copy(room, sizeof room, (struct text){0});
+    text_copy(room, sizeof room, (struct text){});
     assert_string_equal(room, "");
 }
 
-static void a_formatted_string_shows_that_it_was_cut(void **state)
+static void a_formatted_string_shows_that_it_was_cut(void **)
 {
-    (void)state;
     const char *cut = STRING_OF("%*sçççç", SHORT_STRING_MAX - 5, "");
 
     assert_string_equal(STRING_OF("%s %d", "node", 7), "node 7");

@@ -7,10 +7,9 @@
 
 #define GOOD "5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"
 
-static void random_bytes_keep_their_digits_except_version_and_variant(void **state)
+static void random_bytes_keep_their_digits_except_version_and_variant(void **)
 {
-    (void)state;
-    uint8_t zeros[16] = {0};
+    uint8_t zeros[16] = {};
     uint8_t ones[16];
     uint8_t counted[16];
 
@@ -23,9 +22,8 @@ static void random_bytes_keep_their_digits_except_version_and_variant(void **sta
     assert_string_equal(uuid_from_bytes(counted).text, "00112233-4455-4677-8899-aabbccddeeff");
 }
 
-static void a_thousand_new_uuids_are_valid_and_all_different(void **state)
+static void a_thousand_new_uuids_are_valid_and_all_different(void **)
 {
-    (void)state;
     static struct uuid uuids[1000];
     for (size_t i = 0; i < 1000; i++) {
         uuids[i] = uuid_new();
@@ -38,17 +36,15 @@ static void a_thousand_new_uuids_are_valid_and_all_different(void **state)
     }
 }
 
-static void every_version_and_both_letter_cases_are_valid(void **state)
+static void every_version_and_both_letter_cases_are_valid(void **)
 {
-    (void)state;
     assert_true(uuid_is_valid(TEXT(GOOD)));
     assert_true(uuid_is_valid(TEXT("5F1D7A70-9F0D-1A43-FB2B-0F2F7A8B9D10")));
     assert_true(uuid_is_valid(TEXT("00000000-0000-0000-0000-000000000000")));
 }
 
-static void one_wrong_character_anywhere_is_refused(void **state)
+static void one_wrong_character_anywhere_is_refused(void **)
 {
-    (void)state;
     for (size_t at = 0; at < UUID_LENGTH; at++) {
         char text[] = GOOD;
         for (const char *wrong = "g/:@G` {\xE9"; *wrong != '\0'; wrong++) {
@@ -62,13 +58,12 @@ static void one_wrong_character_anywhere_is_refused(void **state)
     }
 }
 
-static void one_character_more_or_less_is_refused(void **state)
+static void one_character_more_or_less_is_refused(void **)
 {
-    (void)state;
     assert_false(uuid_is_valid(TEXT(GOOD "0")));
     assert_false(uuid_is_valid(TEXT(GOOD "\0")));
     assert_false(uuid_is_valid((struct text){GOOD, UUID_LENGTH - 1}));
-    assert_false(uuid_is_valid((struct text){0}));
+    assert_false(uuid_is_valid((struct text){}));
     assert_false(uuid_is_valid(TEXT("{" GOOD "}")));
 }
 

@@ -5,17 +5,16 @@
 
 #include <math.h>
 
-static void values_that_cjson_would_change_stay_exact(void **state)
+static void values_that_cjson_would_change_stay_exact(void **)
 {
-    (void)state;
-    struct buffer out = {0};
+    struct buffer out = {};
     cJSON *document = cJSON_CreateObject();
     cJSON *list = cJSON_AddArrayToObject(document, "list");
 
-    document_add_int(list, NULL, INT64_MIN + 1);
-    document_add_unsigned(list, NULL, UINT64_MAX);
-    document_add_decimal(list, NULL, 0.5, 3);
-    document_add_decimal(list, NULL, NAN, 3);
+    document_add_int(list, nullptr, INT64_MIN + 1);
+    document_add_unsigned(list, nullptr, UINT64_MAX);
+    document_add_decimal(list, nullptr, 0.5, 3);
+    document_add_decimal(list, nullptr, NAN, 3);
     document_add_text(document, "text", (struct text){"a\0\xC2\x9B", 4});
     document_add_json(document, "json", (struct text){"1.0 and more", 3});
 

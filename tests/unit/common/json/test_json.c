@@ -10,7 +10,7 @@
 /* Reads an object. A failure must leave it empty, and give a printable error. */
 static int read_object(struct json_object *object, struct text text)
 {
-    struct error error = {0};
+    struct error error = {};
     int code = json_object_read(object, text, &error);
     assert_int_equal(code, error.code);
     if (code != 0) {
@@ -19,13 +19,13 @@ static int read_object(struct json_object *object, struct text text)
         assert_false(text_has_control(text_of(error.text)));
         assert_int_equal(object->count, 0);
     }
-    assert_int_equal(json_object_read(object, text, NULL), code);
+    assert_int_equal(json_object_read(object, text, nullptr), code);
     return code;
 }
 
 static void assert_read_gives(struct text text, int code)
 {
-    struct json_object object = {0};
+    struct json_object object = {};
     int got = read_object(&object, text);
     json_object_free(&object);
     if (got != code) {
@@ -36,8 +36,8 @@ static void assert_read_gives(struct text text, int code)
 /* Parses an object, and compares the canonical JSON of its member `v` with `wanted`. */
 static void assert_canonical(struct text text, enum json_kind kind, struct text wanted)
 {
-    struct json_object object = {0};
-    struct buffer out = {0};
+    struct json_object object = {};
+    struct buffer out = {};
     if (read_object(&object, text) != 0) {
         fail_msg("%.*s is refused", (int)text.length, text.bytes);
     }
@@ -50,9 +50,8 @@ static void assert_canonical(struct text text, enum json_kind kind, struct text 
     json_object_free(&object);
 }
 
-static void only_one_whole_object_is_read(void **state)
+static void only_one_whole_object_is_read(void **)
 {
-    (void)state;
     static const char *const wrong[] = {"",     " ",        "1",         "\"x\"", "null",        "[]",
                                         "[{}]", "{}{}",     "{} x",      "{",     "}",           "{\"a\"}",
                                         "{,}",  "{a:1}",    "{'a':1}",   "{1:1}", "{\"a\":1,}",  "{\"a\" 1}",
@@ -62,14 +61,13 @@ static void only_one_whole_object_is_read(void **state)
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
         assert_read_gives(text_of(wrong[i]), ERROR_NOT_JSON);
     }
-    assert_read_gives((struct text){0}, ERROR_NOT_JSON);
+    assert_read_gives((struct text){}, ERROR_NOT_JSON);
     assert_read_gives(TEXT(" \t\r\n{ } \n"), 0);
 }
 
-static void an_empty_string_is_not_null(void **state)
+static void an_empty_string_is_not_null(void **)
 {
-    (void)state;
-    struct json_object object = {0};
+    struct json_object object = {};
 
     assert_int_equal(read_object(&object, TEXT("{\"\":\"\"}")), 0);
     assert_non_null(object.members[0].name.bytes);
@@ -77,9 +75,8 @@ static void an_empty_string_is_not_null(void **state)
     json_object_free(&object);
 }
 
-static void common_extensions_of_json_are_refused(void **state)
+static void common_extensions_of_json_are_refused(void **)
 {
-    (void)state;
     static const char *const wrong[] = {
         "{\"v\":NaN}",  "{\"v\":Infinity}", "{\"v\":-Infinity}", "{\"v\":nul}",   "{\"v\":True}",
         "{\"v\":01}",   "{\"v\":-}",        "{\"v\":+1}",        "{\"v\":.5}",    "{\"v\":1.}",
@@ -91,23 +88,21 @@ static void common_extensions_of_json_are_refused(void **state)
     }
 }
 
-static void an_object_cut_at_any_byte_is_refused(void **state)
+static void an_object_cut_at_any_byte_is_refused(void **)
 {
-    (void)state;
     static const char whole[] =
         "{\"a\":[1,-2.5e+3,{\"b\":\"\\u00e9\\ud83d\\ude00é\"}],\"c\":null,\"d\":true}";
 
     for (size_t length = 0; length < sizeof whole - 1; length++) {
-        struct json_object object = {0};
+        struct json_object object = {};
         assert_int_not_equal(read_object(&object, (struct text){whole, length}), 0);
         json_object_free(&object);
     }
     assert_read_gives(text_of(whole), 0);
 }
 
-static void bytes_that_are_not_utf8_are_refused_before_anything_else(void **state)
+static void bytes_that_are_not_utf8_are_refused_before_anything_else(void **)
 {
-    (void)state;
     assert_read_gives(TEXT("{\"v\":\"\xFF\"}"), ERROR_NOT_UTF8);
     assert_read_gives(TEXT("{\"v\":\"\xC0\xAF\"}"), ERROR_NOT_UTF8);
     assert_read_gives(TEXT("{\"v\":\"\xED\xA0\x80\"}"), ERROR_NOT_UTF8);
@@ -115,9 +110,8 @@ static void bytes_that_are_not_utf8_are_refused_before_anything_else(void **stat
     assert_read_gives(TEXT("\xFF\xFE{"), ERROR_NOT_UTF8);
 }
 
-static void a_lone_surrogate_half_is_refused(void **state)
+static void a_lone_surrogate_half_is_refused(void **)
 {
-    (void)state;
     assert_read_gives(TEXT("{\"v\":\"\\ud800\"}"), ERROR_NOT_JSON);
     assert_read_gives(TEXT("{\"v\":\"\\uDFFF\"}"), ERROR_NOT_JSON);
     assert_read_gives(TEXT("{\"v\":\"\\ud83dx\\ude00\"}"), ERROR_NOT_JSON);
@@ -129,9 +123,8 @@ static void a_lone_surrogate_half_is_refused(void **state)
     assert_read_gives(TEXT("{\"v\":\"\\ud83d\\ude0\"}"), ERROR_NOT_JSON);
 }
 
-static void escapes_become_the_characters_that_they_name(void **state)
+static void escapes_become_the_characters_that_they_name(void **)
 {
-    (void)state;
     assert_canonical(TEXT("{\"v\":\"\\u0041\\u00e9\\u20AC\\uD83D\\uDE00\\/\"}"), JSON_STRING,
                      TEXT("\"Aé€😀/\""));
     assert_canonical(TEXT("{\"v\":\"\\\\ud800\"}"), JSON_STRING, TEXT("\"\\\\ud800\""));
@@ -144,10 +137,9 @@ static void escapes_become_the_characters_that_they_name(void **state)
     assert_read_gives(TEXT("{\"v\":\"\\U0041\"}"), ERROR_NOT_JSON);
 }
 
-static void an_escaped_nul_does_not_end_a_string(void **state)
+static void an_escaped_nul_does_not_end_a_string(void **)
 {
-    (void)state;
-    struct json_object object = {0};
+    struct json_object object = {};
 
     assert_int_equal(read_object(&object, TEXT("{\"v\\u0000\":1,\"v\":\"a\\u0000b\",\"w\":[\"\\u0000\"]}")),
                      0);
@@ -158,9 +150,8 @@ static void an_escaped_nul_does_not_end_a_string(void **state)
     json_object_free(&object);
 }
 
-static void a_raw_control_character_in_a_string_is_refused(void **state)
+static void a_raw_control_character_in_a_string_is_refused(void **)
 {
-    (void)state;
     for (char control = 0; control < 0x20; control++) {
         char text[] = "{\"v\":\"a?b\"}";
         text[7] = control;
@@ -170,9 +161,8 @@ static void a_raw_control_character_in_a_string_is_refused(void **state)
     assert_read_gives(TEXT("{\"v\":1}\0"), ERROR_NOT_JSON);
 }
 
-static void numbers_are_kept_digit_for_digit(void **state)
+static void numbers_are_kept_digit_for_digit(void **)
 {
-    (void)state;
     static const char *const numbers[] = {
         "0",
         "-0",
@@ -187,12 +177,12 @@ static void numbers_are_kept_digit_for_digit(void **state)
         "1e+05",
         "123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890"};
     for (size_t i = 0; i < COUNT_OF(numbers); i++) {
-        struct buffer text = {0};
+        struct buffer text = {};
         buffer_add_format(&text, "{\"v\":%s}", numbers[i]);
         assert_canonical(buffer_text(&text), JSON_NUMBER, text_of(numbers[i]));
         buffer_clear(&text);
         buffer_add_format(&text, "{\"v\": [ %s ] }", numbers[i]);
-        struct json_object object = {0};
+        struct json_object object = {};
         assert_int_equal(read_object(&object, buffer_text(&text)), 0);
         struct text member = object.members[0].text;
         assert_text_equal(((struct text){member.bytes + 1, member.length - 2}), text_of(numbers[i]));
@@ -201,9 +191,8 @@ static void numbers_are_kept_digit_for_digit(void **state)
     }
 }
 
-static void the_last_of_two_members_with_one_name_wins(void **state)
+static void the_last_of_two_members_with_one_name_wins(void **)
 {
-    (void)state;
     assert_canonical(TEXT("{\"v\":1,\"w\":2,\"v\":\"3\"}"), JSON_STRING, TEXT("\"3\""));
     assert_canonical(TEXT("{\"v\":1,\"\\u0076\":null}"), JSON_NULL, TEXT("null"));
     assert_canonical(TEXT("{\"v\":{\"a\":1,\"b\":2,\"a\":3,\"\\u0061\":4}}"), JSON_OBJECT,
@@ -211,9 +200,8 @@ static void the_last_of_two_members_with_one_name_wins(void **state)
     assert_canonical(TEXT("{\"v\":{\"a\":{\"z\":[1,2]},\"a\":{}}}"), JSON_OBJECT, TEXT("{\"a\":{}}"));
 }
 
-static void the_canonical_form_has_no_white_space(void **state)
+static void the_canonical_form_has_no_white_space(void **)
 {
-    (void)state;
     assert_canonical(TEXT("{\"v\" : [ ] }"), JSON_ARRAY, TEXT("[]"));
     assert_canonical(TEXT("{\"v\" : { } }"), JSON_OBJECT, TEXT("{}"));
     assert_canonical(TEXT("{\"v\":[ 1 , [ ] , { } ,\tnull\n,\r true , false , \" \" ]}"), JSON_ARRAY,
@@ -222,9 +210,8 @@ static void the_canonical_form_has_no_white_space(void **state)
                      TEXT("[[[]],[{\"a\":[{}]}]]"));
 }
 
-static void nested_members_are_sorted_by_name_not_by_its_escapes(void **state)
+static void nested_members_are_sorted_by_name_not_by_its_escapes(void **)
 {
-    (void)state;
     assert_canonical(TEXT("{\"v\":{\"b\":1,\"a\":2,\"\":3,\"aa\":4}}"), JSON_OBJECT,
                      TEXT("{\"\":3,\"a\":2,\"aa\":4,\"b\":1}"));
     /* Names are sorted without their quotes, although space and ! sort before a quote. */
@@ -237,9 +224,8 @@ static void nested_members_are_sorted_by_name_not_by_its_escapes(void **state)
                      TEXT("{\"\\u0000\":3,\"z\":2,\"é\":1,\"\xEF\xBF\xBF\":5,\"😀\":4}"));
 }
 
-static void members_are_sorted_at_every_level(void **state)
+static void members_are_sorted_at_every_level(void **)
 {
-    (void)state;
     assert_canonical(
         TEXT("{\"u\":{\"y\":1,\"x\":2},\"v\":{\"d\":{\"z\":[{\"n\":1,\"m\":2}],\"a\":{}},\"c\":[{\"b\":1},"
              "{\"a\":{\"k\":2,\"j\":1}}]},\"w\":{\"q\":0}}"),
@@ -262,10 +248,9 @@ static void nested(struct buffer *text, size_t levels, const char *open, const c
     buffer_add_char(text, '}');
 }
 
-static void a_thousand_levels_are_read_and_one_more_is_refused(void **state)
+static void a_thousand_levels_are_read_and_one_more_is_refused(void **)
 {
-    (void)state;
-    struct buffer text = {0};
+    struct buffer text = {};
 
     nested(&text, JSON_DEPTH_MAX, "[", "", "]");
     struct text value = {text.bytes + 5, text.length - 6};
@@ -285,10 +270,9 @@ static void a_thousand_levels_are_read_and_one_more_is_refused(void **state)
     buffer_free(&text);
 }
 
-static void an_object_can_be_reused_after_a_failure(void **state)
+static void an_object_can_be_reused_after_a_failure(void **)
 {
-    (void)state;
-    struct json_object object = {0};
+    struct json_object object = {};
 
     assert_int_equal(read_object(&object, TEXT("{\"a\":{\"long\":\"value\"},\"b\":2}")), 0);
     assert_int_not_equal(read_object(&object, TEXT("{\"c\":3,\"d\":[")), 0);
@@ -301,12 +285,11 @@ static void an_object_can_be_reused_after_a_failure(void **state)
     json_object_free(&object);
 }
 
-static void trailing_bytes_do_not_affect_the_next_read(void **state)
+static void trailing_bytes_do_not_affect_the_next_read(void **)
 {
-    (void)state;
     static const char *const wrong[] = {"{}\"", "{}\"//", "{} 1", "{} -", "{} t", "{}[", "{}{\"a\":"};
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
-        struct json_object object = {0};
+        struct json_object object = {};
         assert_int_equal(read_object(&object, text_of(wrong[i])), ERROR_NOT_JSON);
         assert_int_equal(read_object(&object, TEXT("{\"b\":\"2\"}")), 0);
         assert_int_equal(object.count, 1);
@@ -324,18 +307,17 @@ static void write_canonical(struct buffer *out, const struct json_object *object
     buffer_add_char(out, '}');
 }
 
-static void random_tokens_are_refused_or_have_a_stable_canonical_form(void **state)
+static void random_tokens_are_refused_or_have_a_stable_canonical_form(void **)
 {
-    (void)state;
     static const char *const tokens[] = {"{",       "}",     "[",         "]",       ",",    ":",
                                          "\"a\"",   "\"b\"", "1",         "-2.5",    "true", "null",
                                          "\"\\n\"", "\"é\"", " ",         "{\"v\":", "}}",   "\\",
                                          "\"\\ud8", "\x01",  "{\"b\":1,", "\"a\":[", "]}",   "{}"};
     struct random random = {11};
-    struct buffer text = {0};
-    struct buffer first = {0};
-    struct buffer second = {0};
-    struct json_object object = {0};
+    struct buffer text = {};
+    struct buffer first = {};
+    struct buffer second = {};
+    struct json_object object = {};
     size_t accepted = 0;
 
     for (int i = 0; i < 200000; i++) {
@@ -345,13 +327,13 @@ static void random_tokens_are_refused_or_have_a_stable_canonical_form(void **sta
             buffer_add_string(&text, tokens[random_below(&random, COUNT_OF(tokens))]);
         }
         buffer_add_char(&text, '}');
-        if (json_object_read(&object, buffer_text(&text), NULL) != 0 || object.count != 1) {
+        if (json_object_read(&object, buffer_text(&text), nullptr) != 0 || object.count != 1) {
             continue;
         }
         accepted++;
 
         write_canonical(&first, &object);
-        assert_int_equal(json_object_read(&object, buffer_text(&first), NULL), 0);
+        assert_int_equal(json_object_read(&object, buffer_text(&first), nullptr), 0);
         write_canonical(&second, &object);
         assert_text_equal(buffer_text(&second), buffer_text(&first));
     }

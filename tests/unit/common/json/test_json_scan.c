@@ -13,14 +13,13 @@ static bool passes(struct text text)
 
     json_scan_enter(&scan, '{');
     while (json_scan_member(&scan, &name)) {
-        json_scan_skip(&scan, NULL);
+        json_scan_skip(&scan, nullptr);
     }
     return json_scan_end(&scan);
 }
 
-static void only_one_valid_object_is_accepted(void **state)
+static void only_one_valid_object_is_accepted(void **)
 {
-    (void)state;
     /* The scanner accepts what Python's json does, except NaN, Infinity and halves of surrogate pairs. */
     static const char *const good[] = {"{}",
                                        " { } ",
@@ -106,10 +105,9 @@ static void only_one_valid_object_is_accepted(void **state)
     assert_false(passes(TEXT("{\"a\":\0}")));
 }
 
-static void depth_is_bounded(void **state)
+static void depth_is_bounded(void **)
 {
-    (void)state;
-    struct buffer text = {0};
+    struct buffer text = {};
 
     for (int levels = JSON_SCAN_DEPTH_MAX - 1; levels <= JSON_SCAN_DEPTH_MAX; levels++) {
         buffer_clear(&text);
@@ -126,9 +124,8 @@ static void depth_is_bounded(void **state)
     buffer_free(&text);
 }
 
-static void only_whole_numbers_are_consumed(void **state)
+static void only_whole_numbers_are_consumed(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         bool whole;
@@ -154,9 +151,8 @@ static void only_whole_numbers_are_consumed(void **state)
     }
 }
 
-static void skipping_a_value_returns_its_text(void **state)
+static void skipping_a_value_returns_its_text(void **)
 {
-    (void)state;
     struct json_scan scan = json_scan_of(text_of(" { \"a\" : [ 1 , {\"b\":\"]\"} ] , \"c\":\"x\\\"\" }"));
     struct text name;
     struct text value;
@@ -175,9 +171,8 @@ static void skipping_a_value_returns_its_text(void **state)
 }
 
 /* The text ends at the end of its allocation, so AddressSanitizer catches an over-read. */
-static void nothing_behind_the_text_is_read(void **state)
+static void nothing_behind_the_text_is_read(void **)
 {
-    (void)state;
     static const char whole[] = "{\"a\":[-1.5e+3,true,\"\\ud83d\\ude00x\"],\"b\":null}";
 
     for (size_t length = 0; length < sizeof whole; length++) {

@@ -11,37 +11,34 @@
 
 static void assert_written(struct text text, struct text wanted)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     json_write_string(&out, text);
     assert_text_equal(buffer_text(&out), wanted);
     buffer_free(&out);
 }
 
-static void only_quotes_backslashes_and_controls_are_escaped(void **state)
+static void only_quotes_backslashes_and_controls_are_escaped(void **)
 {
-    (void)state;
     assert_written(TEXT(""), TEXT("\"\""));
-    assert_written((struct text){0}, TEXT("\"\""));
+    assert_written((struct text){}, TEXT("\"\""));
     assert_written(TEXT("ação / 'x' 😀 ~ \xC2\xA0"), TEXT("\"ação / 'x' 😀 ~ \xC2\xA0\""));
     assert_written(TEXT("\b\t\n\f\r\"\\"), TEXT("\"\\b\\t\\n\\f\\r\\\"\\\\\""));
     assert_written(TEXT("\0\x01\x1F\v"), TEXT("\"\\u0000\\u0001\\u001f\\u000b\""));
 }
 
-static void terminal_control_characters_are_escaped(void **state)
+static void terminal_control_characters_are_escaped(void **)
 {
-    (void)state;
     assert_written(TEXT("a\x1b[31m\x7F"), TEXT("\"a\\u001b[31m\\u007f\""));
     assert_written(TEXT("\xC2\x80\xC2\x9B"
                         "31m\xC2\x9F"),
                    TEXT("\"\\u0080\\u009b31m\\u009f\""));
 }
 
-static void every_character_of_one_or_two_bytes_survives_a_round_trip(void **state)
+static void every_character_of_one_or_two_bytes_survives_a_round_trip(void **)
 {
-    (void)state;
-    struct buffer text = {0};
-    struct buffer json = {0};
-    struct json_object object = {0};
+    struct buffer text = {};
+    struct buffer json = {};
+    struct json_object object = {};
 
     for (unsigned point = 0; point < 0x800; point++) {
         if (point < 0x80) {
@@ -55,7 +52,7 @@ static void every_character_of_one_or_two_bytes_survives_a_round_trip(void **sta
     json_write_string(&json, buffer_text(&text));
     buffer_add_char(&json, '}');
     assert_false(text_has_control(buffer_text(&json)));
-    assert_int_equal(json_object_read(&object, buffer_text(&json), NULL), 0);
+    assert_int_equal(json_object_read(&object, buffer_text(&json), nullptr), 0);
     assert_text_equal(object.members[0].text, buffer_text(&text));
     json_object_free(&object);
     buffer_free(&json);
@@ -64,15 +61,14 @@ static void every_character_of_one_or_two_bytes_survives_a_round_trip(void **sta
 
 static void assert_double(double number, const char *wanted)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     json_write_double(&out, number);
     assert_text_equal(buffer_text(&out), text_of(wanted));
     buffer_free(&out);
 }
 
-static void doubles_are_written_short(void **state)
+static void doubles_are_written_short(void **)
 {
-    (void)state;
     assert_double(0, "0");
     assert_double(-0.0, "-0");
     assert_double(0.1, "0.1");
@@ -84,12 +80,11 @@ static void doubles_are_written_short(void **state)
     assert_double(DBL_MAX, "1.7976931348623157e+308");
 }
 
-static void random_finite_doubles_survive_a_round_trip(void **state)
+static void random_finite_doubles_survive_a_round_trip(void **)
 {
-    (void)state;
     struct random random = {13};
-    struct buffer out = {0};
-    struct json_object object = {0};
+    struct buffer out = {};
+    struct json_object object = {};
 
     for (int i = 0; i < 50000; i++) {
         uint64_t bits = random_next(&random);
@@ -102,19 +97,18 @@ static void random_finite_doubles_survive_a_round_trip(void **state)
         buffer_add_string(&out, "{\"v\":");
         json_write_double(&out, number);
         buffer_add_char(&out, '}');
-        assert_int_equal(json_object_read(&object, buffer_text(&out), NULL), 0);
+        assert_int_equal(json_object_read(&object, buffer_text(&out), nullptr), 0);
         assert_int_equal(object.members[0].kind, JSON_NUMBER);
         buffer_add_char(&out, '\0');
-        double again = strtod(out.bytes + 5, NULL);
+        double again = strtod(out.bytes + 5, nullptr);
         assert_memory_equal(&again, &number, sizeof number);
     }
     json_object_free(&object);
     buffer_free(&out);
 }
 
-static void kinds_have_their_usual_names(void **state)
+static void kinds_have_their_usual_names(void **)
 {
-    (void)state;
     assert_string_equal(json_kind_name(JSON_NULL), "null");
     assert_string_equal(json_kind_name(JSON_BOOLEAN), "boolean");
     assert_string_equal(json_kind_name(JSON_OBJECT), "object");

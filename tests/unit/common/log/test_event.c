@@ -33,21 +33,20 @@ static void open_json(struct unit_log *unit, enum log_level level)
     unit_log_open(unit, (struct log_options){.node = "node1", .screen_json = true, .level = level});
 }
 
-/* Expects the log to consist of these lines. NULL ends the list. */
+/* Expects the log to consist of these lines. nullptr ends the list. */
 static void assert_lines(struct unit_log *unit, const char *const *lines)
 {
-    struct buffer wanted = {0};
+    struct buffer wanted = {};
 
-    for (; *lines != NULL; lines++) {
+    for (; *lines != nullptr; lines++) {
         buffer_add_string(&wanted, *lines);
     }
     assert_string_equal(unit_log_flushed(unit), buffer_string(&wanted));
     buffer_free(&wanted);
 }
 
-static void a_send_logs_only_the_fields_of_its_command_type(void **state)
+static void a_send_logs_only_the_fields_of_its_command_type(void **)
 {
-    (void)state;
     struct unit_log unit;
     struct message messages[] = {command(COMMAND_SET, MESSAGE_NO_SEQ), command(COMMAND_GET, MESSAGE_NO_SEQ),
                                  command(COMMAND_PRINT, MESSAGE_NO_SEQ)};
@@ -55,7 +54,7 @@ static void a_send_logs_only_the_fields_of_its_command_type(void **state)
         LINE("info", "send", SET_FIELDS),
         LINE("info", "send", GET_FIELDS),
         LINE("info", "send", PRINT_FIELDS),
-        NULL,
+        nullptr,
     };
 
     open_json(&unit, LOG_INFO);
@@ -83,45 +82,42 @@ static void read_machine(const char *role, const char *wanted, char machine[32])
     unit_log_close(&unit);
 }
 
-static void every_start_on_one_machine_logs_the_same_machine(void **state)
+static void every_start_on_one_machine_logs_the_same_machine(void **)
 {
-    (void)state;
     char first[32];
     char second[32];
 
-    read_machine(NULL, "", first);
+    read_machine(nullptr, "", first);
     read_machine("server", ",\"role\":\"server\"", second);
     assert_string_equal(first, second);
 }
 
-static void a_delivery_logs_the_local_order_after_the_command(void **state)
+static void a_delivery_logs_the_local_order_after_the_command(void **)
 {
-    (void)state;
     struct unit_log unit;
     struct message set = command(COMMAND_SET, 0);
     struct message print = command(COMMAND_PRINT, MESSAGE_NO_SEQ);
     static const char *const wanted[] = {
         LINE("info", "deliver", SET_FIELDS ",\"seq\":0,\"ordem_local\":1"),
         LINE("info", "deliver", PRINT_FIELDS ",\"ordem_local\":2,\"snapshot\":{\"x\":{\"a\":1}}"),
-        NULL,
+        nullptr,
     };
 
     open_json(&unit, LOG_INFO);
-    event_deliver(&unit.log, &set, 1, (struct text){0});
+    event_deliver(&unit.log, &set, 1, (struct text){});
     event_deliver(&unit.log, &print, 2, TEXT("{\"x\":{\"a\":1}}"));
     assert_lines(&unit, wanted);
     unit_log_close(&unit);
 }
 
-static void a_set_logs_what_it_has_stored_only_if_that_is_another_value(void **state)
+static void a_set_logs_what_it_has_stored_only_if_that_is_another_value(void **)
 {
-    (void)state;
     struct unit_log unit;
     struct message set = command(COMMAND_SET, MESSAGE_NO_SEQ);
     static const char *const wanted[] = {
         LINE("info", "deliver", SET_FIELDS ",\"ordem_local\":1"),
         LINE("info", "deliver", SET_FIELDS ",\"ordem_local\":2,\"stored\":null"),
-        NULL,
+        nullptr,
     };
 
     open_json(&unit, LOG_INFO);
@@ -131,9 +127,8 @@ static void a_set_logs_what_it_has_stored_only_if_that_is_another_value(void **s
     unit_log_close(&unit);
 }
 
-static void a_snapshot_above_a_mebibyte_is_logged_as_its_size(void **state)
+static void a_snapshot_above_a_mebibyte_is_logged_as_its_size(void **)
 {
-    (void)state;
     struct message print = command(COMMAND_PRINT, MESSAGE_NO_SEQ);
     char *snapshot = memory_new(EVENT_SNAPSHOT_MAX + 1);
 
@@ -144,15 +139,14 @@ static void a_snapshot_above_a_mebibyte_is_logged_as_its_size(void **state)
         event_deliver(&unit.log, &print, 1, (struct text){snapshot, EVENT_SNAPSHOT_MAX + more});
         const char *shown = unit_log_flushed(&unit);
         assert_int_equal(strlen(shown) > EVENT_SNAPSHOT_MAX, more == 0);
-        assert_int_equal(strstr(shown, "\"snapshot_bytes\":1048577}\n") != NULL, more == 1);
+        assert_int_equal(strstr(shown, "\"snapshot_bytes\":1048577}\n") != nullptr, more == 1);
         unit_log_close(&unit);
     }
     free(snapshot);
 }
 
-static void a_receive_is_logged_only_at_level_debug(void **state)
+static void a_receive_is_logged_only_at_level_debug(void **)
 {
-    (void)state;
     struct unit_log unit;
     struct message get = command(COMMAND_GET, 5);
 
@@ -167,15 +161,14 @@ static void a_receive_is_logged_only_at_level_debug(void **state)
     unit_log_close(&unit);
 }
 
-static void a_fault_logs_its_kind_and_its_delay(void **state)
+static void a_fault_logs_its_kind_and_its_delay(void **)
 {
-    (void)state;
     struct unit_log unit;
     struct message get = command(COMMAND_GET, MESSAGE_NO_SEQ);
     static const char *const wanted[] = {
         LINE("info", "fault", "\"fault\":\"loss\"," GET_FIELDS),
         LINE("info", "fault", "\"fault\":\"duplicate\"," GET_FIELDS ",\"delay_ms\":0"),
-        NULL,
+        nullptr,
     };
 
     open_json(&unit, LOG_INFO);
@@ -185,11 +178,10 @@ static void a_fault_logs_its_kind_and_its_delay(void **state)
     unit_log_close(&unit);
 }
 
-static void a_discard_logs_its_reason_and_its_origin(void **state)
+static void a_discard_logs_its_reason_and_its_origin(void **)
 {
-    (void)state;
     struct unit_log unit;
-    struct discards discards = {0};
+    struct discards discards = {};
     struct error error;
     const char *wanted = LINE("warning", "discard",
                               "\"reason\":\"field_value\",\"from\":\"127.0.0.1:5007\","
@@ -211,11 +203,10 @@ static size_t count_lines(const char *text)
     return lines;
 }
 
-static void discards_are_limited_for_each_reason_separately(void **state)
+static void discards_are_limited_for_each_reason_separately(void **)
 {
-    (void)state;
     struct unit_log unit;
-    struct discards discards = {0};
+    struct discards discards = {};
     struct error long_ones = {.code = ERROR_TOO_LONG, .text = "too long"};
     struct error wrong_ones = {.code = ERROR_NOT_JSON, .text = "not JSON"};
 
@@ -238,11 +229,10 @@ static void discards_are_limited_for_each_reason_separately(void **state)
     unit_log_close(&unit);
 }
 
-static void every_reason_has_a_limit_and_a_name(void **state)
+static void every_reason_has_a_limit_and_a_name(void **)
 {
-    (void)state;
     struct unit_log unit;
-    struct discards discards = {0};
+    struct discards discards = {};
 
     open_json(&unit, LOG_INFO);
     for (int code = 1; code < ERROR_COUNT; code++) {

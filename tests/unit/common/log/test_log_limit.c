@@ -5,10 +5,9 @@
 #include "common/base/random.h"
 #include "tests/unit/unit.h"
 
-static void the_first_few_are_written_and_the_rest_counted(void **state)
+static void the_first_few_are_written_and_the_rest_counted(void **)
 {
-    (void)state;
-    struct log_limit limit = {0};
+    struct log_limit limit = {};
 
     for (int i = 0; i < LOG_LIMIT_BURST; i++) {
         assert_true(log_limit_admit(&limit, 1000));
@@ -21,27 +20,25 @@ static void the_first_few_are_written_and_the_rest_counted(void **state)
     assert_int_equal(log_limit_take_suppressed(&limit, 1000 + LOG_LIMIT_WINDOW_MS, false), 0);
 }
 
-static void a_window_ends_after_exactly_its_length(void **state)
+static void a_window_ends_after_exactly_its_length(void **)
 {
-    (void)state;
-    struct log_limit limit = {0};
+    struct log_limit limit = {};
     for (int i = 0; i < LOG_LIMIT_BURST; i++) {
         assert_true(log_limit_admit(&limit, 0));
     }
     /* Nothing was suppressed, so a new window begins. */
     assert_true(log_limit_admit(&limit, LOG_LIMIT_WINDOW_MS));
 
-    limit = (struct log_limit){0};
+    limit = (struct log_limit){};
     for (int i = 0; i < LOG_LIMIT_BURST; i++) {
         assert_true(log_limit_admit(&limit, 0));
     }
     assert_false(log_limit_admit(&limit, LOG_LIMIT_WINDOW_MS - 1));
 }
 
-static void nothing_is_admitted_until_the_suppressed_count_is_taken(void **state)
+static void nothing_is_admitted_until_the_suppressed_count_is_taken(void **)
 {
-    (void)state;
-    struct log_limit limit = {0};
+    struct log_limit limit = {};
 
     for (int i = 0; i < LOG_LIMIT_BURST + 1; i++) {
         log_limit_admit(&limit, 0);
@@ -50,10 +47,9 @@ static void nothing_is_admitted_until_the_suppressed_count_is_taken(void **state
     assert_int_equal(log_limit_take_suppressed(&limit, 5 * LOG_LIMIT_WINDOW_MS, false), 2);
 }
 
-static void a_lasting_flood_yields_one_count_in_each_window(void **state)
+static void a_lasting_flood_yields_one_count_in_each_window(void **)
 {
-    (void)state;
-    struct log_limit limit = {0};
+    struct log_limit limit = {};
     unsigned written = 0;
     unsigned sums = 0;
     uint64_t suppressed = 0;
@@ -69,10 +65,9 @@ static void a_lasting_flood_yields_one_count_in_each_window(void **state)
     assert_int_equal(written + suppressed + limit.suppressed, 10 * LOG_LIMIT_WINDOW_MS);
 }
 
-static void events_are_admitted_again_after_a_quiet_window(void **state)
+static void events_are_admitted_again_after_a_quiet_window(void **)
 {
-    (void)state;
-    struct log_limit limit = {0};
+    struct log_limit limit = {};
 
     for (int i = 0; i < 50; i++) {
         log_limit_admit(&limit, 0);
@@ -83,10 +78,9 @@ static void events_are_admitted_again_after_a_quiet_window(void **state)
     assert_true(log_limit_admit(&limit, 3 * LOG_LIMIT_WINDOW_MS));
 }
 
-static void the_final_count_is_taken_before_the_window_ends(void **state)
+static void the_final_count_is_taken_before_the_window_ends(void **)
 {
-    (void)state;
-    struct log_limit limit = {0};
+    struct log_limit limit = {};
 
     assert_int_equal(log_limit_take_suppressed(&limit, 0, true), 0);
     for (int i = 0; i < LOG_LIMIT_BURST + 3; i++) {
@@ -96,12 +90,11 @@ static void the_final_count_is_taken_before_the_window_ends(void **state)
     assert_int_equal(log_limit_take_suppressed(&limit, 8, true), 0);
 }
 
-static void at_any_pace_every_warning_is_written_or_counted_once(void **state)
+static void at_any_pace_every_warning_is_written_or_counted_once(void **)
 {
-    (void)state;
     struct random random = {23};
     for (int run = 0; run < 200; run++) {
-        struct log_limit limit = {0};
+        struct log_limit limit = {};
         uint64_t now = random_below(&random, 100000);
         uint64_t pace = 1 + random_below(&random, 8000);
         uint64_t accounted = 0;

@@ -14,7 +14,7 @@
 static const char *line_at(struct log_screen *screen, const char *ts, const char *event, const char *fields)
 {
     static char shown[SHORT_STRING_MAX];
-    struct buffer line = {0};
+    struct buffer line = {};
     const char *json = STRING_OF("{\"ts\":\"%s\",\"node\":\"n\",\"event\":\"%s\",%s}", ts, event, fields);
 
     assert_true(log_screen_add(screen, text_of(json), &line));
@@ -31,12 +31,11 @@ static const char *line_of(struct log_screen screen, const char *event, const ch
 
 static void expect(const char *event, const char *fields, const char *wanted)
 {
-    assert_string_equal(line_of((struct log_screen){0}, event, fields), wanted);
+    assert_string_equal(line_of((struct log_screen){}, event, fields), wanted);
 }
 
-static void a_delivery_omits_only_constants(void **state)
+static void a_delivery_omits_only_constants(void **)
 {
-    (void)state;
     expect("deliver", COMMAND ",\"ordem_local\":7", "deliver SET x=\"1\" node1:5f1d7a70 local=7");
     expect("deliver", COMMAND ",\"seq\":7,\"epoch\":1,\"ordem_local\":7",
            "deliver #7 SET x=\"1\" node1:5f1d7a70");
@@ -45,9 +44,8 @@ static void a_delivery_omits_only_constants(void **state)
     expect("hold", COMMAND ",\"seq\":7,\"epoch\":1", "hold    #7 epoch=1 SET x=\"1\" node1:5f1d7a70");
 }
 
-static void only_a_send_has_the_whole_uuid(void **state)
+static void only_a_send_has_the_whole_uuid(void **)
 {
-    (void)state;
     expect("send", COMMAND, "send    SET x=\"1\" node1:" UUID);
     expect("reply", "\"message_uuid\":\"" UUID "\"", "reply   id=5f1d7a70");
     expect("reply", "\"message_uuid\":\"5f1d7a70\"", "reply   id=\"5f1d7a70\"");
@@ -55,9 +53,8 @@ static void only_a_send_has_the_whole_uuid(void **state)
                         "send    SET x=\"1\" node1:5f1d7a70");
 }
 
-static void a_digest_tells_uuids_apart_that_begin_alike(void **state)
+static void a_digest_tells_uuids_apart_that_begin_alike(void **)
 {
-    (void)state;
     char one[LOG_SHORT_ID_LENGTH + 1];
     char other[LOG_SHORT_ID_LENGTH + 1];
 
@@ -68,17 +65,15 @@ static void a_digest_tells_uuids_apart_that_begin_alike(void **state)
                         STRING_OF("send    SET x=\"1\" node1:%s uuid=" UUID, one));
 }
 
-static void a_ballot_is_one_field(void **state)
+static void a_ballot_is_one_field(void **)
 {
-    (void)state;
     expect("promise", "\"proposal_number\":3,\"proposer_id\":2,\"ballot\":\"3.2\"", "promise ballot=3.2");
     expect("elect", "\"epoch\":3,\"proposer_id\":2,\"message\":\"leads\"", "elect   \"leads\" ballot=3.2");
 }
 
-static void the_first_line_of_each_local_day_has_the_date(void **state)
+static void the_first_line_of_each_local_day_has_the_date(void **)
 {
-    (void)state;
-    struct log_screen screen = {0};
+    struct log_screen screen = {};
 
     setenv("TZ", "BRT3", 1);
     tzset();

@@ -9,21 +9,20 @@
 /* The loop runs only to close the timer, so no deadline expires. */
 static void open_alarm(struct alarm *alarm)
 {
-    alarm_open(alarm, uv_default_loop(), NULL);
+    alarm_open(alarm, uv_default_loop(), nullptr);
 }
 
 static void close_alarm(struct alarm *alarm)
 {
-    uv_close((uv_handle_t *)&alarm->timer, NULL);
+    uv_close((uv_handle_t *)&alarm->timer, nullptr);
     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     alarm_free(alarm);
 }
 
-static void the_earliest_deadline_comes_first(void **state)
+static void the_earliest_deadline_comes_first(void **)
 {
-    (void)state;
     struct alarm alarm;
-    struct deadline items[5] = {0};
+    struct deadline items[5] = {};
     const uint64_t times[] = {30, 10, 50, 20, 40};
 
     open_alarm(&alarm);
@@ -54,9 +53,8 @@ static uint64_t earliest(const struct deadline *items, const uint64_t *times)
     return at_ms;
 }
 
-static void random_additions_and_removals_agree_with_a_linear_search(void **state)
+static void random_additions_and_removals_agree_with_a_linear_search(void **)
 {
-    (void)state;
     struct alarm alarm;
     static struct deadline items[COUNT];
     static uint64_t times[COUNT];
@@ -72,7 +70,7 @@ static void random_additions_and_removals_agree_with_a_linear_search(void **stat
             alarm_remove(&alarm, item);
         }
         const struct deadline *first = alarm_first(&alarm);
-        assert_int_equal(first != NULL ? times[first - items] : UINT64_MAX, earliest(items, times));
+        assert_int_equal(first != nullptr ? times[first - items] : UINT64_MAX, earliest(items, times));
     }
     close_alarm(&alarm);
 }

@@ -19,7 +19,7 @@ struct fixture {
 static int setup(void **state)
 {
     *state = calloc(1, sizeof(struct fixture));
-    return *state == NULL;
+    return *state == nullptr;
 }
 
 static int teardown(void **state)

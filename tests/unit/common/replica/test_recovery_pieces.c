@@ -29,12 +29,11 @@ static struct piece piece_of(struct text snapshot, const char *node, size_t at)
                           .size = (int64_t)snapshot.length};
 }
 
-static void pieces_end_between_characters_and_make_the_whole(void **state)
+static void pieces_end_between_characters_and_make_the_whole(void **)
 {
-    (void)state;
     static char bytes[SIZE];
     struct text snapshot = make_snapshot(bytes);
-    struct assembly assembly = {0};
+    struct assembly assembly = {};
     size_t at = 0;
     bool complete = false;
 
@@ -51,12 +50,11 @@ static void pieces_end_between_characters_and_make_the_whole(void **state)
     assembly_free(&assembly);
 }
 
-static void pieces_of_another_transfer_are_ignored(void **state)
+static void pieces_of_another_transfer_are_ignored(void **)
 {
-    (void)state;
     static char bytes[SIZE];
     struct text snapshot = make_snapshot(bytes);
-    struct assembly assembly = {0};
+    struct assembly assembly = {};
     struct piece first = piece_of(snapshot, "node1", 0);
     struct piece second = piece_of(snapshot, "node1", first.text.length);
     struct piece other = piece_of(snapshot, "node2", 0);

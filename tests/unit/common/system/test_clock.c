@@ -17,9 +17,8 @@ static void assert_formats(int64_t wall_us, const char *wanted)
     assert_true(again == wall_us);
 }
 
-static void known_moments_have_their_known_texts(void **state)
+static void known_moments_have_their_known_texts(void **)
 {
-    (void)state;
     assert_formats(0, "1970-01-01T00:00:00.000000Z");
     assert_formats(1, "1970-01-01T00:00:00.000001Z");
     assert_formats(1795253400123456, "2026-11-21T09:30:00.123456Z");
@@ -29,9 +28,8 @@ static void known_moments_have_their_known_texts(void **state)
     assert_formats(253402300799999999, "9999-12-31T23:59:59.999999Z");
 }
 
-static void a_moment_before_1970_is_formatted_and_parsed(void **state)
+static void a_moment_before_1970_is_formatted_and_parsed(void **)
 {
-    (void)state;
     assert_formats(-1, "1969-12-31T23:59:59.999999Z"); /* if this test runs alone, this is the first call */
     assert_formats(-1000000, "1969-12-31T23:59:59.000000Z");
     assert_formats(-1000001, "1969-12-31T23:59:58.999999Z");
@@ -39,9 +37,8 @@ static void a_moment_before_1970_is_formatted_and_parsed(void **state)
     assert_formats(0, "1970-01-01T00:00:00.000000Z");
 }
 
-static void random_moments_survive_a_round_trip(void **state)
+static void random_moments_survive_a_round_trip(void **)
 {
-    (void)state;
     struct random random = {1};
     char text[CLOCK_TEXT_LENGTH + 1];
     for (int i = 0; i < 100000; i++) {
@@ -53,9 +50,8 @@ static void random_moments_survive_a_round_trip(void **state)
     }
 }
 
-static void texts_sort_as_their_moments_do(void **state)
+static void texts_sort_as_their_moments_do(void **)
 {
-    (void)state;
     struct random random = {2};
     char before[CLOCK_TEXT_LENGTH + 1];
     char after[CLOCK_TEXT_LENGTH + 1];
@@ -67,21 +63,19 @@ static void texts_sort_as_their_moments_do(void **state)
     }
 }
 
-static void a_text_of_the_wrong_length_is_refused(void **state)
+static void a_text_of_the_wrong_length_is_refused(void **)
 {
-    (void)state;
     int64_t ignored;
 
     for (size_t length = 0; length < CLOCK_TEXT_LENGTH; length++) {
         assert_false(clock_parse((struct text){"2026-11-21T09:30:00.123456Z", length}, &ignored));
     }
     assert_false(clock_parse(TEXT("2026-11-21T09:30:00.123456Z "), &ignored));
-    assert_false(clock_parse((struct text){0}, &ignored));
+    assert_false(clock_parse((struct text){}, &ignored));
 }
 
-static void one_wrong_character_is_refused(void **state)
+static void one_wrong_character_is_refused(void **)
 {
-    (void)state;
     int64_t ignored;
     for (size_t at = 0; at < CLOCK_TEXT_LENGTH; at++) {
         char text[] = "2026-11-21T09:30:00.123456Z";
@@ -92,9 +86,8 @@ static void one_wrong_character_is_refused(void **state)
     }
 }
 
-static void days_and_hours_that_are_not_on_the_calendar_are_refused(void **state)
+static void days_and_hours_that_are_not_on_the_calendar_are_refused(void **)
 {
-    (void)state;
     static const char *const wrong[] = {
         "2026-00-21T09:30:00.000000Z", "2026-13-21T09:30:00.000000Z", "2026-11-00T09:30:00.000000Z",
         "2026-11-31T09:30:00.000000Z", "2026-02-29T09:30:00.000000Z", "2100-02-29T09:30:00.000000Z",
@@ -111,9 +104,8 @@ static void days_and_hours_that_are_not_on_the_calendar_are_refused(void **state
     assert_true(clock_parse(TEXT("2024-02-29T23:59:59.000000Z"), &ignored));
 }
 
-static void times_of_other_programs_are_parsed(void **state)
+static void times_of_other_programs_are_parsed(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         int64_t wall_us; /* -1 if the text must be refused */
@@ -141,18 +133,16 @@ static void times_of_other_programs_are_parsed(void **state)
     }
 }
 
-static void the_wall_clock_matches_the_system_time(void **state)
+static void the_wall_clock_matches_the_system_time(void **)
 {
-    (void)state;
-    int64_t before = (int64_t)time(NULL);
+    int64_t before = (int64_t)time(nullptr);
     int64_t now = clock_wall_us();
-    int64_t after = (int64_t)time(NULL);
+    int64_t after = (int64_t)time(nullptr);
     assert_true(now / 1000000 >= before - 1 && now / 1000000 <= after + 1);
 }
 
-static void the_monotonic_clock_never_goes_back(void **state)
+static void the_monotonic_clock_never_goes_back(void **)
 {
-    (void)state;
     uint64_t last = clock_monotonic_ms();
     for (int i = 0; i < 10000; i++) {
         uint64_t now = clock_monotonic_ms();

@@ -15,21 +15,19 @@
 static char folder[64];
 static char path[96];
 
-static int make_folder(void **state)
+static int make_folder(void **)
 {
-    (void)state;
     snprintf(folder, sizeof folder, "/tmp/ordem-file-XXXXXX");
-    if (mkdtemp(folder) == NULL) {
+    if (mkdtemp(folder) == nullptr) {
         return -1;
     }
     snprintf(path, sizeof path, "%s/state.json", folder);
     return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_folder(void **)
 {
-    (void)state;
-    return directory_remove(folder, NULL);
+    return directory_remove(folder, nullptr);
 }
 
 static void assert_holds(const char *wanted)
@@ -42,9 +40,8 @@ static void assert_holds(const char *wanted)
     close(descriptor);
 }
 
-static void a_file_is_replaced_as_a_whole(void **state)
+static void a_file_is_replaced_as_a_whole(void **)
 {
-    (void)state;
     char fresh[128];
     struct stat status;
 
@@ -57,9 +54,8 @@ static void a_file_is_replaced_as_a_whole(void **state)
     assert_int_equal(access(fresh, F_OK), -1);
 }
 
-static void a_refusal_leaves_the_old_file(void **state)
+static void a_refusal_leaves_the_old_file(void **)
 {
-    (void)state;
     char fresh[128];
 
     assert_int_equal(file_replace(path, TEXT("old\n"), 0644), 0);
@@ -70,9 +66,8 @@ static void a_refusal_leaves_the_old_file(void **state)
     assert_int_equal(file_replace("/nowhere/at/all", TEXT("x"), 0644), ENOENT);
 }
 
-static void a_folder_that_cannot_be_flushed_causes_only_a_warning(void **state)
+static void a_folder_that_cannot_be_flushed_causes_only_a_warning(void **)
 {
-    (void)state;
     struct unit_log unit;
 
     int descriptor = open(UNFLUSHABLE, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -94,9 +89,8 @@ static void a_folder_that_cannot_be_flushed_causes_only_a_warning(void **state)
     unit_log_close(&unit);
 }
 
-static void a_path_that_is_too_long_reaches_no_file(void **state)
+static void a_path_that_is_too_long_reaches_no_file(void **)
 {
-    (void)state;
     const char *too_long = PATH_OF("/tmp/%*s/x", PATH_MAX, "");
 
     assert_int_equal(access(too_long, F_OK), -1);

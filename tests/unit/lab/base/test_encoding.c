@@ -27,9 +27,8 @@ static void assert_converts(struct text bytes, struct text expected)
     free(converted);
 }
 
-static void each_byte_of_cp1252_is_converted(void **state)
+static void each_byte_of_cp1252_is_converted(void **)
 {
-    (void)state;
     for (int code = 1; code <= UINT8_MAX; code++) {
         char byte = (char)code;
         char utf8[ROOM];
@@ -38,12 +37,11 @@ static void each_byte_of_cp1252_is_converted(void **state)
     }
 }
 
-static void utf16_is_converted_in_both_byte_orders(void **state)
+static void utf16_is_converted_in_both_byte_orders(void **)
 {
     static const char *const encodings[] = {"UTF-16LE", "UTF-16BE"};
     char utf16[ROOM];
 
-    (void)state;
     for (size_t i = 0; i < COUNT_OF(encodings); i++) {
         size_t length = convert(encodings[i], "UTF-8", TEXT("\uFEFFção ✓ 😀"), utf16);
         assert_converts((struct text){utf16, length}, TEXT("ção ✓ 😀"));

@@ -3,14 +3,14 @@
 
 #include "tests/unit/unit.h"
 
-/* `texts` ends with NULL. The result lives until the next call. */
+/* `texts` ends with nullptr. The result lives until the next call. */
 static const char *shortened(const char *const *texts, size_t own, size_t columns)
 {
     static char result[SHORT_STRING_MAX];
     struct shortening shortening = {.text = text_of(texts[own])};
-    struct buffer out = {0};
+    struct buffer out = {};
 
-    for (size_t i = 0; texts[i] != NULL; i++) {
+    for (size_t i = 0; texts[i] != nullptr; i++) {
         shortening_compare(&shortening, text_of(texts[i]));
     }
     shortening_add(&out, &shortening, columns);
@@ -21,24 +21,22 @@ static const char *shortened(const char *const *texts, size_t own, size_t column
     return result;
 }
 
-static void a_text_whose_beginning_tells_it_apart_loses_its_end(void **state)
+static void a_text_whose_beginning_tells_it_apart_loses_its_end(void **)
 {
-    const char *const texts[] = {"monday at noon", "friday at noon", "friday at noon", NULL};
+    const char *const texts[] = {"monday at noon", "friday at noon", "friday at noon", nullptr};
 
-    (void)state;
     assert_string_equal(shortened(texts, 0, 14), "monday at noon");
     assert_string_equal(shortened(texts, 0, 13), "monday at no…");
     assert_string_equal(shortened(texts, 1, 10), "friday at…");
     assert_string_equal(shortened(texts, 1, 1), "…");
 }
 
-static void a_difference_at_the_end_or_in_the_middle_stays(void **state)
+static void a_difference_at_the_end_or_in_the_middle_stays(void **)
 {
-    const char *const names[] = {"student_101", "student_102", NULL};
-    const char *const days[] = {"we-meet-on-monday-at-noon", "we-meet-on-friday-at-noon", NULL};
-    const char *const accents[] = {"ããããããããããããã", "ããããããããããããé", "ããããããããããããã!", NULL};
+    const char *const names[] = {"student_101", "student_102", nullptr};
+    const char *const days[] = {"we-meet-on-monday-at-noon", "we-meet-on-friday-at-noon", nullptr};
+    const char *const accents[] = {"ããããããããããããã", "ããããããããããããé", "ããããããããããããã!", nullptr};
 
-    (void)state;
     assert_string_equal(shortened(names, 1, 10), "studen…102");
     assert_string_equal(shortened(days, 0, 12), "we-meet-…mo…");
     assert_string_equal(shortened(days, 1, 12), "we-meet-…fr…");
@@ -46,25 +44,23 @@ static void a_difference_at_the_end_or_in_the_middle_stays(void **state)
     assert_string_equal(shortened(accents, 2, 9), "ãããããã…ã!");
 }
 
-static void each_of_several_differences_stays(void **state)
+static void each_of_several_differences_stays(void **)
 {
     const char *const texts[] = {"the first room is A, and the second one is X",
                                  "the first room is A, and the second one is Y",
                                  "the first room is B, and the second one is X",
-                                 "the first room is B, and the second one is Y", NULL};
+                                 "the first room is B, and the second one is Y", nullptr};
 
-    (void)state;
     assert_string_equal(shortened(texts, 0, 12), "the firs…A…X");
     assert_string_equal(shortened(texts, 3, 12), "the firs…B…Y");
 }
 
-static void a_text_with_more_differences_than_columns_still_fits(void **state)
+static void a_text_with_more_differences_than_columns_still_fits(void **)
 {
     enum { COUNT = 2 * SHORTENING_PLACES_MAX, LENGTH = 3 * COUNT };
-    char texts[COUNT][LENGTH + 1] = {0};
-    const char *list[COUNT + 1] = {NULL};
+    char texts[COUNT][LENGTH + 1] = {};
+    const char *list[COUNT + 1] = {nullptr};
 
-    (void)state;
     for (size_t i = 0; i < COUNT; i++) {
         memset(texts[i], 'a', LENGTH);
         texts[i][3 * i] = 'b';

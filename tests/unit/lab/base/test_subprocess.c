@@ -10,7 +10,7 @@
 /* Runs a program that must succeed, and compares what it printed. */
 static void assert_prints(struct subprocess subprocess, const char *expected)
 {
-    struct buffer printed = {0};
+    struct buffer printed = {};
 
     subprocess.output = STREAM_CAPTURED;
     subprocess.captured = &printed;
@@ -19,25 +19,22 @@ static void assert_prints(struct subprocess subprocess, const char *expected)
     buffer_free(&printed);
 }
 
-static void no_shell_reads_the_arguments(void **state)
+static void no_shell_reads_the_arguments(void **)
 {
-    (void)state;
     assert_prints((struct subprocess){LIST_OF("printf", "[%s]", "a b", "$HOME", "'\"; *", "")},
                   "[a b][$HOME]['\"; *][]");
 }
 
-static void the_status_names_the_exit_the_signal_or_the_missing_program(void **state)
+static void the_status_names_the_exit_the_signal_or_the_missing_program(void **)
 {
-    (void)state;
     assert_int_equal(subprocess_run(&(struct subprocess){LIST_OF("sh", "-c", "exit 3")}), 3);
     assert_int_equal(subprocess_run(&(struct subprocess){LIST_OF("sh", "-c", "kill -KILL $$")}),
                      SUBPROCESS_SIGNALLED + SIGKILL);
     assert_int_equal(subprocess_run(&(struct subprocess){LIST_OF("ordem-has-no-such-program")}), -ENOENT);
 }
 
-static void variables_are_set_removed_and_inherited(void **state)
+static void variables_are_set_removed_and_inherited(void **)
 {
-    (void)state;
     setenv("FIRST", "old", 1);
     setenv("SECOND", "old", 1);
     setenv("SECOND_TOO", "inherited", 1);
@@ -47,24 +44,21 @@ static void variables_are_set_removed_and_inherited(void **state)
     assert_string_equal(getenv("FIRST"), "old");
 }
 
-static void the_program_runs_in_the_given_folder(void **state)
+static void the_program_runs_in_the_given_folder(void **)
 {
-    (void)state;
     assert_prints((struct subprocess){LIST_OF("pwd"), .folder = "/"}, "/\n");
 }
 
-static void errors_are_captured_or_discarded(void **state)
+static void errors_are_captured_or_discarded(void **)
 {
-    (void)state;
     const char *const *both = LIST_OF("sh", "-c", "echo out; echo error >&2");
 
     assert_prints((struct subprocess){both, .errors = STREAM_CAPTURED}, "out\nerror\n");
     assert_prints((struct subprocess){both, .errors = STREAM_DISCARDED}, "out\n");
 }
 
-static void output_beyond_the_limit_does_not_block_the_program(void **state)
+static void output_beyond_the_limit_does_not_block_the_program(void **)
 {
-    (void)state;
     assert_prints((struct subprocess){LIST_OF("seq", "100000"), .captured_max = 4}, "1\n2\n");
 }
 

@@ -45,15 +45,14 @@ static void write_group_log(const char *path)
     fclose(log);
 }
 
-static void the_excerpt_has_the_commands_of_the_race_and_those_between_them(void **state)
+static void the_excerpt_has_the_commands_of_the_race_and_those_between_them(void **)
 {
     const struct excerpt_period race = {10 * SECOND_US, 20 * SECOND_US};
     char folder[] = P_tmpdir "/ordem-XXXXXX";
-    struct buffer excerpt = {0};
+    struct buffer excerpt = {};
     int64_t omitted_seq;
     struct error error;
 
-    (void)state;
     assert_non_null(mkdtemp(folder));
     const char *log_path = PATH_OF("%s/" GROUP_LOG, folder);
     const char *path = PATH_OF("%s/excerpt", folder);
@@ -62,7 +61,7 @@ static void the_excerpt_has_the_commands_of_the_race_and_those_between_them(void
     assert_int_equal(omitted_seq, 1);
     assert_int_equal(file_read(path, EXCERPT_MAX, &excerpt), 0);
     for (size_t i = 0; i < COUNT_OF(commands); i++) {
-        bool is_kept = strstr(buffer_string(&excerpt), STRING_OF("\"%s\"", commands[i].uuid)) != NULL;
+        bool is_kept = strstr(buffer_string(&excerpt), STRING_OF("\"%s\"", commands[i].uuid)) != nullptr;
         assert_int_equal(is_kept, commands[i].is_kept);
     }
     assert_non_null(strstr(buffer_string(&excerpt), "\"first\",\"seq\":2}"));

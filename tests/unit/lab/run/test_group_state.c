@@ -19,26 +19,23 @@ static struct member state_after(const char *lines)
     group.members = &member;
     group_read_logs(&group);
     unlink(member.log_path);
-    member.group = NULL;
+    member.group = nullptr;
     return member;
 }
 
-static void a_snapshot_counts_wherever_its_number_stands(void **state)
+static void a_snapshot_counts_wherever_its_number_stands(void **)
 {
-    (void)state;
     assert_int_equal(state_after("{\"event\":\"recover\",\"installed_seq\":7}\n").seq, 7);
     assert_int_equal(state_after("{\"event\":\"recover\",\"instance\":2,\"installed_seq\":7}\n").seq, 7);
 }
 
-static void a_field_of_a_stored_value_is_no_field_of_the_line(void **state)
+static void a_field_of_a_stored_value_is_no_field_of_the_line(void **)
 {
-    (void)state;
     assert_int_equal(state_after("{\"event\":\"deliver\",\"value\":{\"seq\":99},\"seq\":3}\n").seq, 3);
 }
 
-static void only_a_won_election_makes_a_leader(void **state)
+static void only_a_won_election_makes_a_leader(void **)
 {
-    (void)state;
     assert_int_equal(state_after("{\"epoch\":4,\"state\":\"leads\",\"event\":\"elect\"}\n").leads_in, 4);
     assert_int_equal(state_after("{\"event\":\"elect\",\"proposer_id\":1,\"epoch\":4}\n").leads_in, 4);
     assert_int_equal(state_after("{\"event\":\"elect\",\"epoch\":4,\"state\":\"follows\"}\n").leads_in, 0);
@@ -46,7 +43,7 @@ static void only_a_won_election_makes_a_leader(void **state)
 
 #define FLOOD_DELIVERIES 10000
 
-static void reading_ends_at_a_flood(void **state)
+static void reading_ends_at_a_flood(void **)
 {
     static const struct run_options options = {.is_short = true};
     static struct run_host host;
@@ -55,7 +52,6 @@ static void reading_ends_at_a_flood(void **state)
     struct member *members = test_calloc(group.count, sizeof *members);
     FILE *log = fdopen(mkstemp(flooder.log_path), "w");
 
-    (void)state;
     for (int i = 0; i < FLOOD_DELIVERIES; i++) {
         fputs("{\"event\":\"deliver\",\"message_uuid\":\"a\"}\n", log);
     }

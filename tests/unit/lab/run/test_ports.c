@@ -29,10 +29,9 @@ static int serve(unsigned host, uint16_t port)
     return server;
 }
 
-static void servers_listen_on_held_ports_again_and_again(void **state)
+static void servers_listen_on_held_ports_again_and_again(void **)
 {
-    (void)state;
-    struct ports ports = {0};
+    struct ports ports = {};
     struct error error;
 
     assert_int_equal(ports_hold(&ports, 3, HOSTS, &error), 0);
@@ -48,9 +47,8 @@ static void servers_listen_on_held_ports_again_and_again(void **state)
     ports_release(&ports);
 }
 
-static void a_port_is_not_reserved_twice(void **state)
+static void a_port_is_not_reserved_twice(void **)
 {
-    (void)state;
     static struct ports held[HELD];
     static bool taken[65536];
     struct error error;

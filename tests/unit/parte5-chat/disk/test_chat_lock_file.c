@@ -57,7 +57,7 @@ static void only_one_of_two_servers_with_the_same_name_leads(void **state)
     struct lock wanted = {1, 1, 0};
     struct lock_file twin;
 
-    assert_int_equal(lock_file_open(&twin, f->folder, NULL, &f->members, 1, &f->error), 0);
+    assert_int_equal(lock_file_open(&twin, f->folder, nullptr, &f->members, 1, &f->error), 0);
     expect_lock(swap_lock(f, 1, unowned, wanted), 1, 1, 0);
     assert_int_equal(lock_file_swap(&twin, &unowned, &wanted, &holds, &f->error), 0);
     expect_lock(holds, OTHER_SERVER, 1, 0);
@@ -199,10 +199,10 @@ static void take_again_and_again(struct fixture *f, unsigned self, int pipe_end)
 {
     struct lock found;
 
-    while (lock_file_read(&f->files[self], &found, NULL) == 0 && found.epoch < LAST_EPOCH) {
+    while (lock_file_read(&f->files[self], &found, nullptr) == 0 && found.epoch < LAST_EPOCH) {
         struct lock wanted = {self, found.epoch + 1, 0};
         struct lock holds;
-        bool won = lock_file_swap(&f->files[self], &found, &wanted, &holds, NULL) == 0 &&
+        bool won = lock_file_swap(&f->files[self], &found, &wanted, &holds, nullptr) == 0 &&
                    holds.owner == self && holds.epoch == wanted.epoch;
         if (won && write(pipe_end, &holds.epoch, sizeof holds.epoch) < 0) {
             _exit(1);
@@ -263,8 +263,9 @@ static void open_together(struct fixture *f, const char *folder)
             char byte;
             close(start[1]);
             bool has_started = read(start[0], &byte, 1) == 0; /* returns when the parent closes its end */
-            _exit(has_started && lock_file_open(&f->files[i], folder, NULL, &f->members, i, NULL) == 0 ? 0
-                                                                                                       : 1);
+            _exit(has_started && lock_file_open(&f->files[i], folder, nullptr, &f->members, i, nullptr) == 0
+                      ? 0
+                      : 1);
         }
     }
     close(start[0]);
@@ -276,7 +277,7 @@ static size_t count_ids(const char *folder)
 {
     glob_t found;
 
-    assert_int_equal(glob(PATH_OF("%s/volume-*", folder), 0, NULL, &found), 0);
+    assert_int_equal(glob(PATH_OF("%s/volume-*", folder), 0, nullptr, &found), 0);
     size_t count = found.gl_pathc;
     globfree(&found);
     return count;
@@ -299,9 +300,9 @@ static void a_server_adopts_the_id_of_one_that_paused_while_creating_it(void **s
     struct fixture *f = *state;
     const char *folder = PATH_OF("%s/new", f->folder);
 
-    assert_int_equal(lock_file_open(&f->files[1], folder, NULL, &f->members, 1, &f->error), 0);
+    assert_int_equal(lock_file_open(&f->files[1], folder, nullptr, &f->members, 1, &f->error), 0);
     assert_int_equal(unlink(PATH_OF("%s/volume-%s", folder, f->files[1].id)), 0); /* undoes its last step */
-    assert_int_equal(lock_file_open(&f->files[2], folder, NULL, &f->members, 2, &f->error), 0);
+    assert_int_equal(lock_file_open(&f->files[2], folder, nullptr, &f->members, 2, &f->error), 0);
     assert_string_equal(f->files[2].id, f->files[1].id);
     assert_int_equal(count_ids(folder), 1);
 }

@@ -56,7 +56,7 @@ static int setup(void **state)
 {
     static struct fixture f;
 
-    f = (struct fixture){0};
+    f = (struct fixture){};
     *state = &f;
     snprintf(f.folder, sizeof f.folder, "%s/ordem-XXXXXX", P_tmpdir);
     assert_non_null(mkdtemp(f.folder));
@@ -255,7 +255,7 @@ static unsigned count_lines(const char *folder, const char *name)
 /* Cuts the changes after `seq`, which the primary lacks. Returns the folder to which they move. */
 static void cut(struct fixture *f, int64_t seq, char folder[600])
 {
-    struct change_list gone = {0};
+    struct change_list gone = {};
 
     change_list_copy(&gone, &f->chat.changes, change_list_below(&f->chat.changes, seq + 1));
     snprintf(folder, 600, "%s", store_cut(&f->store, seq, &gone));
@@ -279,7 +279,7 @@ static void cut_changes_are_saved_beside_the_files(void **state)
     store_close(&f->store);
     open_again(f);
     assert_int_equal(chat_last_seq(&f->chat), 4);
-    assert_true(chat_find(f->chat.users, text_of("rui")) != NULL);
+    assert_true(chat_find(f->chat.users, text_of("rui")) != nullptr);
     assert_null(chat_find(f->chat.users, text_of("eva")));
     assert_int_equal(count_lines(folder, "users.json"), 1);
     assert_int_equal(count_lines(folder, "publications.json"), 1);
@@ -314,7 +314,7 @@ static void cut_changes_stay_in_the_files_until_there_is_room_to_save_them(void 
     store_close(&f->store);
     open_again(f);
     assert_int_equal(chat_last_seq(&f->chat), 4);
-    assert_true(chat_find(f->chat.users, text_of("rui")) != NULL);
+    assert_true(chat_find(f->chat.users, text_of("rui")) != nullptr);
 }
 
 static void a_failed_lock_names_its_cause(void **state)
@@ -323,7 +323,7 @@ static void a_failed_lock_names_its_cause(void **state)
     struct fixture *f = *state;
 
     for (int i = 0; i < 2; i++) {
-        struct chat_store second = {0};
+        struct chat_store second = {};
         locking_fails = i == 1;
         int code = store_open(&second, f->folder, store_names, &f->log, &f->chat, &f->error);
         locking_fails = false;

@@ -11,7 +11,7 @@ static const char *blocks_disk; /* while this file exists, the disk is full */
 /* Replaces the C library's function. */
 int fdatasync(int descriptor)
 {
-    if (blocks_disk != NULL && access(blocks_disk, F_OK) == 0) {
+    if (blocks_disk != nullptr && access(blocks_disk, F_OK) == 0) {
         errno = ENOSPC;
         return -1;
     }
@@ -56,14 +56,14 @@ static void commit_login(struct leader *leader, const char *user)
     store_record(&leader->store, change);
     chat_apply(&leader->chat, change);
     change_unref(change);
-    assert_int_equal(store_commit(&leader->store, NULL), 0);
+    assert_int_equal(store_commit(&leader->store, nullptr), 0);
 }
 
 static bool has_last_fence(const struct fixture *f, unsigned self)
 {
     int64_t last;
 
-    assert_int_equal(lock_file_last(&f->files[self], &last, NULL), 0);
+    assert_int_equal(lock_file_last(&f->files[self], &last, nullptr), 0);
     return last == f->files[self].epoch;
 }
 
@@ -79,15 +79,15 @@ static void a_write_with_a_stale_fence_is_refused_and_never_read(void **state)
     assert_true(has_last_fence(f, 1)); /* so it may acknowledge */
 
     begin_epoch(f, 2, &second);
-    assert_true(chat_find(second.chat.users, text_of("ana")) != NULL);
+    assert_true(chat_find(second.chat.users, text_of("ana")) != nullptr);
     commit_login(&first, "too late");
     assert_false(has_last_fence(f, 1));
     commit_login(&second, "rui");
     assert_true(has_last_fence(f, 2));
 
     begin_epoch(f, 3, &third);
-    assert_true(chat_find(third.chat.users, text_of("ana")) != NULL &&
-                chat_find(third.chat.users, text_of("rui")) != NULL);
+    assert_true(chat_find(third.chat.users, text_of("ana")) != nullptr &&
+                chat_find(third.chat.users, text_of("rui")) != nullptr);
     assert_null(chat_find(third.chat.users, text_of("too late")));
 
     step_down(&first);
@@ -108,7 +108,7 @@ static void an_epoch_that_never_got_its_files_is_passed_over(void **state)
     path_of(f, 2, "data.new", path);
     assert_int_equal(mkdir(path, 0777), 0);
     begin_epoch(f, 3, &third);
-    assert_true(chat_find(third.chat.users, text_of("ana")) != NULL);
+    assert_true(chat_find(third.chat.users, text_of("ana")) != nullptr);
     step_down(&first);
     step_down(&third);
 }
@@ -146,9 +146,9 @@ static void the_oldest_copy_is_removed_before_a_new_one_is_made(void **state)
     path_of(f, 1, "data", path);
     blocks_disk = path;
     int code = volume_open_epoch(&leader.store, f->folder, leader.epoch, &f->log, &leader.chat, &f->error);
-    blocks_disk = NULL;
+    blocks_disk = nullptr;
     assert_int_equal(code, 0);
-    assert_true(chat_find(leader.chat.users, text_of("ana")) != NULL);
+    assert_true(chat_find(leader.chat.users, text_of("ana")) != nullptr);
     step_down(&leader);
 }
 

@@ -12,9 +12,8 @@ static struct candidacy candidacy;
 static uint64_t now_ms;
 
 /* The server is server3, a backup in sync. */
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     replication = (struct replication){.in_sync = true};
     candidacy =
         (struct candidacy){.fitness = {{3, 3, .timeout_ms = TIMEOUT_MS}}, .replication = &replication};
@@ -25,7 +24,7 @@ static int setup(void **state)
 static void pass_time(uint64_t ms, uint64_t listed, uint64_t list_timeout_ms, uint64_t in_touch)
 {
     const struct coordination_message list = {MESSAGE_LIST, .servers = listed, .timeout_ms = list_timeout_ms};
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     for (uint64_t end_ms = now_ms + ms; now_ms < end_ms; now_ms += TICK_MS) {
         candidacy_hear(&candidacy, &list, now_ms, &out);
@@ -34,35 +33,31 @@ static void pass_time(uint64_t ms, uint64_t listed, uint64_t list_timeout_ms, ui
     coordination_free(&out);
 }
 
-static void a_backup_that_is_cut_off_from_a_stronger_server_stops_vouching(void **state)
+static void a_backup_that_is_cut_off_from_a_stronger_server_stops_vouching(void **)
 {
-    (void)state;
     pass_time(2 * TIMEOUT_MS, ALL, TIMEOUT_MS, 0);
     assert_false(fitness_may_answer(&candidacy.fitness));
     assert_false(replication.in_sync);
 }
 
-static void a_slow_reference_server_proves_a_peer_alive_only_later(void **state)
+static void a_slow_reference_server_proves_a_peer_alive_only_later(void **)
 {
-    (void)state;
     pass_time(10 * TIMEOUT_MS, ALL, 10 * TIMEOUT_MS, 0);
     assert_true(fitness_may_answer(&candidacy.fitness) && replication.in_sync);
     pass_time(6 * TIMEOUT_MS, ALL, 10 * TIMEOUT_MS, 0);
     assert_false(fitness_may_answer(&candidacy.fitness));
 }
 
-static void a_reference_server_without_a_known_timeout_counts_as_slow(void **state)
+static void a_reference_server_without_a_known_timeout_counts_as_slow(void **)
 {
-    (void)state;
     pass_time(60000, ALL, 0, 0);
     assert_true(fitness_may_answer(&candidacy.fitness));
     pass_time(10000, ALL, 0, 0);
     assert_false(fitness_may_answer(&candidacy.fitness));
 }
 
-static void two_crashes_in_a_row_are_not_a_lost_link(void **state)
+static void two_crashes_in_a_row_are_not_a_lost_link(void **)
 {
-    (void)state;
     pass_time(TIMEOUT_MS, ALL, TIMEOUT_MS, SERVER_BIT(2));
     pass_time(TIMEOUT_MS, ALL & ~SERVER_BIT(1), TIMEOUT_MS, 0);
     pass_time(TICK_MS, SERVER_BIT(3), TIMEOUT_MS, 0);

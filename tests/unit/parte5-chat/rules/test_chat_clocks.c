@@ -5,9 +5,8 @@
 
 #include "tests/unit/unit.h"
 
-static void an_answer_has_a_later_time_than_its_question(void **state)
+static void an_answer_has_a_later_time_than_its_question(void **)
 {
-    (void)state;
     struct lamport client = {.time = 41};
     struct lamport server = {.time = 7};
     int64_t when;
@@ -20,47 +19,44 @@ static void an_answer_has_a_later_time_than_its_question(void **state)
     assert_int_equal(lamport_send(&server), 44);
 }
 
-static void an_old_time_does_not_put_a_clock_back(void **state)
+static void an_old_time_does_not_put_a_clock_back(void **)
 {
-    (void)state;
     struct lamport clock = {.time = 100};
 
-    assert_true(lamport_receive(&clock, 5, NULL));
+    assert_true(lamport_receive(&clock, 5, nullptr));
     assert_int_equal(clock.time, 101);
 }
 
-static void a_negative_or_implausible_time_is_refused(void **state)
+static void a_negative_or_implausible_time_is_refused(void **)
 {
-    (void)state;
     struct lamport clock = {.time = 100};
 
-    assert_false(lamport_receive(&clock, -1, NULL));
-    assert_false(lamport_receive(&clock, INT64_MIN, NULL));
-    assert_false(lamport_receive(&clock, INT64_MAX, NULL));
-    assert_false(lamport_receive(&clock, 101 + LAMPORT_JUMP_MAX, NULL));
+    assert_false(lamport_receive(&clock, -1, nullptr));
+    assert_false(lamport_receive(&clock, INT64_MIN, nullptr));
+    assert_false(lamport_receive(&clock, INT64_MAX, nullptr));
+    assert_false(lamport_receive(&clock, 101 + LAMPORT_JUMP_MAX, nullptr));
     assert_int_equal(clock.time, 100);
-    assert_true(lamport_receive(&clock, 100 + LAMPORT_JUMP_MAX, NULL));
+    assert_true(lamport_receive(&clock, 100 + LAMPORT_JUMP_MAX, nullptr));
     clock.time = INT64_MAX - LAMPORT_JUMP_MAX; /* billions of jumps later */
-    assert_false(lamport_receive(&clock, INT64_MAX - 1, NULL));
+    assert_false(lamport_receive(&clock, INT64_MAX - 1, nullptr));
 }
 
-static void a_new_process_follows_the_other_clocks(void **state)
+static void a_new_process_follows_the_other_clocks(void **)
 {
-    (void)state;
-    struct lamport clock = {0};
+    struct lamport clock = {};
     int64_t when;
 
     lamport_follow(&clock, INT64_C(1) << 50, &when);
     assert_int_equal(clock.time, (INT64_C(1) << 50) + 1);
     assert_int_equal(when, (INT64_C(1) << 50) + 1);
 
-    lamport_follow(&clock, 7, NULL);
-    lamport_follow(&clock, INT64_MIN, NULL);
+    lamport_follow(&clock, 7, nullptr);
+    lamport_follow(&clock, INT64_MIN, nullptr);
     assert_int_equal(clock.time, (INT64_C(1) << 50) + 3);
 
-    lamport_follow(&clock, INT64_MAX, NULL); /* no real clock gets this far, so it is capped */
+    lamport_follow(&clock, INT64_MAX, nullptr); /* no real clock gets this far, so it is capped */
     assert_int_equal(clock.time, LAMPORT_FAR + 1);
-    lamport_follow(&clock, LAMPORT_FAR + 5, NULL); /* a clock that is there already keeps counting */
+    lamport_follow(&clock, LAMPORT_FAR + 5, nullptr); /* a clock that is there already keeps counting */
     assert_int_equal(clock.time, LAMPORT_FAR + 6);
     assert_int_equal(lamport_send(&clock), LAMPORT_FAR + 7);
 }
@@ -78,9 +74,8 @@ static int64_t correction_of(const struct berkeley_corrections *corrections, uns
     return 0;
 }
 
-static void a_round_begins_with_every_tenth_message(void **state)
+static void a_round_begins_with_every_tenth_message(void **)
 {
-    (void)state;
     struct berkeley berkeley;
 
     berkeley_init(&berkeley, &options, 1);
@@ -93,9 +88,8 @@ static void a_round_begins_with_every_tenth_message(void **state)
 }
 
 /* The example of Gusella and Zatti, in milliseconds: 3:00, 3:25 and 2:50 become 3:05. */
-static void all_clocks_are_corrected_to_the_average(void **state)
+static void all_clocks_are_corrected_to_the_average(void **)
 {
-    (void)state;
     struct berkeley berkeley;
     struct berkeley_corrections corrections;
 
@@ -114,9 +108,8 @@ static void all_clocks_are_corrected_to_the_average(void **state)
     assert_false(berkeley_finish(&berkeley, 3000, &corrections));
 }
 
-static void half_the_round_trip_is_subtracted(void **state)
+static void half_the_round_trip_is_subtracted(void **)
 {
-    (void)state;
     struct berkeley berkeley;
     struct berkeley_corrections corrections;
 
@@ -127,9 +120,8 @@ static void half_the_round_trip_is_subtracted(void **state)
     assert_int_equal(correction_of(&corrections, 2), 0);
 }
 
-static void an_outlier_is_corrected_but_left_out_of_the_average(void **state)
+static void an_outlier_is_corrected_but_left_out_of_the_average(void **)
 {
-    (void)state;
     struct berkeley berkeley;
     struct berkeley_corrections corrections;
 
@@ -144,9 +136,8 @@ static void an_outlier_is_corrected_but_left_out_of_the_average(void **state)
 }
 
 /* Two clocks cannot outvote each other, so the coordinator's clock wins, whichever is ahead. */
-static void a_single_other_clock_that_is_far_off_does_not_move_ours(void **state)
+static void a_single_other_clock_that_is_far_off_does_not_move_ours(void **)
 {
-    (void)state;
     static const int64_t nonsense[] = {0, 253402300799999};
     struct berkeley berkeley;
     struct berkeley_corrections corrections;
@@ -163,9 +154,8 @@ static void a_single_other_clock_that_is_far_off_does_not_move_ours(void **state
     }
 }
 
-static void slow_silent_and_absurd_clocks_are_left_out(void **state)
+static void slow_silent_and_absurd_clocks_are_left_out(void **)
 {
-    (void)state;
     struct berkeley berkeley;
     struct berkeley_corrections corrections;
 
@@ -181,10 +171,9 @@ static void slow_silent_and_absurd_clocks_are_left_out(void **state)
     assert_int_equal(corrections.count, 1);
 }
 
-static void a_correction_applies_once_and_only_in_its_round(void **state)
+static void a_correction_applies_once_and_only_in_its_round(void **)
 {
-    (void)state;
-    struct berkeley_member member = {0};
+    struct berkeley_member member = {};
 
     assert_false(berkeley_correct(&member, 1, 0, 10));
     berkeley_asked(&member, 1, 1);

@@ -25,7 +25,7 @@ static void expect(struct coordinations *out, size_t count, const enum coordinat
 
 static void expect_nothing(struct coordinations *out)
 {
-    expect(out, 0, NULL);
+    expect(out, 0, nullptr);
 }
 
 /* ---- the election ---- */
@@ -65,11 +65,10 @@ static uint64_t bully_wait(struct bully *bully, uint64_t now_ms, uint64_t until_
     return now_ms;
 }
 
-static void the_lowest_live_rank_leads(void **state)
+static void the_lowest_live_rank_leads(void **)
 {
-    (void)state;
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 2);
     receive_list(&bully, SERVER_BIT(1) | SERVER_BIT(2), 0, &out);
@@ -84,11 +83,10 @@ static void the_lowest_live_rank_leads(void **state)
     coordination_free(&out);
 }
 
-static void without_a_reference_server_the_strongest_that_answers_leads(void **state)
+static void without_a_reference_server_the_strongest_that_answers_leads(void **)
 {
-    (void)state;
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 3);
     uint64_t now_ms = bully_wait(&bully, 0, 2 * TIMEOUT_MS, &out);
@@ -106,11 +104,10 @@ static void without_a_reference_server_the_strongest_that_answers_leads(void **s
     coordination_free(&out);
 }
 
-static void an_announcement_of_the_leader_overrides_an_older_list(void **state)
+static void an_announcement_of_the_leader_overrides_an_older_list(void **)
 {
-    (void)state;
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 2);
     receive_list(&bully, SERVER_BIT(2), 0, &out);
@@ -124,11 +121,10 @@ static void an_announcement_of_the_leader_overrides_an_older_list(void **state)
     coordination_free(&out);
 }
 
-static void a_weaker_server_is_told_to_end_its_election(void **state)
+static void a_weaker_server_is_told_to_end_its_election(void **)
 {
-    (void)state;
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 2);
     bully_hear(&bully, &(struct coordination_message){.type = MESSAGE_ELECTION, .from = 3}, 0, &out);
@@ -142,11 +138,10 @@ static void a_weaker_server_is_told_to_end_its_election(void **state)
     coordination_free(&out);
 }
 
-static void a_later_epoch_ends_a_reign_and_an_earlier_one_does_not(void **state)
+static void a_later_epoch_ends_a_reign_and_an_earlier_one_does_not(void **)
 {
-    (void)state;
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 1);
     receive_list(&bully, SERVER_BIT(1), 0, &out);
@@ -172,13 +167,12 @@ static void a_later_epoch_ends_a_reign_and_an_earlier_one_does_not(void **state)
 }
 
 /* server1 has returned and takes over. It sends no pings yet, and server2's last list lacks it. */
-static void a_deposed_leader_leaves_the_takeover_to_a_stronger_server(void **state)
+static void a_deposed_leader_leaves_the_takeover_to_a_stronger_server(void **)
 {
-    (void)state;
     const struct coordination_message without_server1 = {.type = MESSAGE_LIST,
                                                          .servers = SERVER_BIT(2) | SERVER_BIT(3)};
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 2);
     bully_hear(&bully, &without_server1, 0, &out);
@@ -202,11 +196,10 @@ static void a_deposed_leader_leaves_the_takeover_to_a_stronger_server(void **sta
     coordination_free(&out);
 }
 
-static void implausible_epochs_and_unknown_servers_are_ignored(void **state)
+static void implausible_epochs_and_unknown_servers_are_ignored(void **)
 {
-    (void)state;
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 1);
     receive_list(&bully, SERVER_BIT(1), 0, &out);
@@ -227,11 +220,10 @@ static void implausible_epochs_and_unknown_servers_are_ignored(void **state)
     coordination_free(&out);
 }
 
-static void a_long_pause_causes_no_time_out(void **state)
+static void a_long_pause_causes_no_time_out(void **)
 {
-    (void)state;
     struct bully bully;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_bully(&bully, 2);
     receive_coordinator(&bully, 1, 65, 0, &out);
@@ -275,11 +267,10 @@ static void lead(struct lease *lease, struct coordinations *out)
     EXPECT(out, COORDINATION_LEAD);
 }
 
-static void a_lease_is_counted_from_before_its_request(void **state)
+static void a_lease_is_counted_from_before_its_request(void **)
 {
-    (void)state;
     struct lease lease;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     lead(&lease, &out);
     assert_true(lease_may_serve(&lease, 20 + LEASE_MS - 1));
@@ -292,11 +283,10 @@ static void a_lease_is_counted_from_before_its_request(void **state)
     coordination_free(&out);
 }
 
-static void a_late_renewal_does_not_extend_the_lease(void **state)
+static void a_late_renewal_does_not_extend_the_lease(void **)
 {
-    (void)state;
     struct lease lease;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     lead(&lease, &out);
     lease_tick(&lease, 400, &out);
@@ -318,11 +308,10 @@ static void a_late_renewal_does_not_extend_the_lease(void **state)
     coordination_free(&out);
 }
 
-static void a_leader_that_finds_another_owner_stops(void **state)
+static void a_leader_that_finds_another_owner_stops(void **)
 {
-    (void)state;
     struct lease lease;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     lead(&lease, &out);
     lease_tick(&lease, 400, &out);
@@ -333,11 +322,10 @@ static void a_leader_that_finds_another_owner_stops(void **state)
     coordination_free(&out);
 }
 
-static void a_follower_waits_longer_than_a_lease_and_from_the_last_renewal(void **state)
+static void a_follower_waits_longer_than_a_lease_and_from_the_last_renewal(void **)
 {
-    (void)state;
     struct lease lease;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     begin_lease(&lease);
     lease_tick(&lease, 0, &out);
@@ -360,11 +348,10 @@ static void a_follower_waits_longer_than_a_lease_and_from_the_last_renewal(void 
     coordination_free(&out);
 }
 
-static void a_leader_that_leaves_frees_the_lock(void **state)
+static void a_leader_that_leaves_frees_the_lock(void **)
 {
-    (void)state;
     struct lease lease;
-    struct coordinations out = {0};
+    struct coordinations out = {};
 
     lead(&lease, &out);
     lease_leave(&lease, 70, &out);
@@ -376,9 +363,8 @@ static void a_leader_that_leaves_frees_the_lock(void **state)
     coordination_free(&out);
 }
 
-static void a_volume_refuses_stale_epochs(void **state)
+static void a_volume_refuses_stale_epochs(void **)
 {
-    (void)state;
     int64_t highest = 0;
 
     assert_true(lease_admits(&highest, 3));
@@ -391,15 +377,14 @@ static void a_volume_refuses_stale_epochs(void **state)
 
 /* ---- the reference server ---- */
 
-static void ranks_are_stable_and_silent_servers_leave_the_list(void **state)
+static void ranks_are_stable_and_silent_servers_leave_the_list(void **)
 {
-    (void)state;
     struct reference reference;
 
     reference_init(&reference, TIMEOUT_MS, 0);
-    assert_int_equal(reference_register(&reference, TEXT("b"), NULL), 1);
-    assert_int_equal(reference_register(&reference, TEXT("a"), NULL), 2);
-    assert_int_equal(reference_register(&reference, TEXT("b"), NULL), 1);
+    assert_int_equal(reference_register(&reference, TEXT("b"), nullptr), 1);
+    assert_int_equal(reference_register(&reference, TEXT("a"), nullptr), 2);
+    assert_int_equal(reference_register(&reference, TEXT("b"), nullptr), 1);
     assert_text_equal(reference_name(&reference, 2), TEXT("a"));
     assert_null(reference_name(&reference, 0).bytes);
     assert_null(reference_name(&reference, 3).bytes);
@@ -418,21 +403,20 @@ static void ranks_are_stable_and_silent_servers_leave_the_list(void **state)
     assert_int_equal(reference_list(&reference), SERVER_BIT(1) | SERVER_BIT(2));
 }
 
-static void the_reference_server_refuses_invalid_names_and_too_many_servers(void **state)
+static void the_reference_server_refuses_invalid_names_and_too_many_servers(void **)
 {
-    (void)state;
     struct reference reference;
     char name[] = "server-x";
 
     reference_init(&reference, TIMEOUT_MS, 0);
-    assert_int_equal(reference_register(&reference, TEXT("a/b"), NULL), ERROR_FIELD_VALUE);
+    assert_int_equal(reference_register(&reference, TEXT("a/b"), nullptr), ERROR_FIELD_VALUE);
     for (int i = 0; i < SERVERS_MAX; i++) {
         name[7] = (char)('0' + i);
-        int rank = reference_register(&reference, text_of(name), NULL);
+        int rank = reference_register(&reference, text_of(name), nullptr);
         assert_int_equal(rank, name[7] == '\\' ? ERROR_FIELD_VALUE : (int)reference.count);
     }
-    assert_int_equal(reference_register(&reference, TEXT("last"), NULL), SERVERS_MAX);
-    assert_int_equal(reference_register(&reference, TEXT("one more"), NULL), ERROR_FULL);
+    assert_int_equal(reference_register(&reference, TEXT("last"), nullptr), SERVERS_MAX);
+    assert_int_equal(reference_register(&reference, TEXT("one more"), nullptr), ERROR_FULL);
 }
 
 UNIT_MAIN(cmocka_unit_test(the_lowest_live_rank_leads),

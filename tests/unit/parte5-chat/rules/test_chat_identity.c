@@ -3,10 +3,9 @@
 
 #include "tests/unit/unit.h"
 
-static void the_served_chat_prevails_then_the_larger_then_the_lowest_number(void **state)
+static void the_served_chat_prevails_then_the_larger_then_the_lowest_number(void **)
 {
-    (void)state;
-    struct identity servers[4] = {0};
+    struct identity servers[4] = {};
 
     assert_int_equal(identity_choose(servers, 3), NO_SERVER);
     servers[1] = (struct identity){{"ana's"}, STANDING_BLANK};
@@ -21,10 +20,9 @@ static void the_served_chat_prevails_then_the_larger_then_the_lowest_number(void
     assert_int_equal(identity_choose(servers, 3), 1);
 }
 
-static void a_server_without_an_id_belongs_to_every_chat(void **state)
+static void a_server_without_an_id_belongs_to_every_chat(void **)
 {
-    (void)state;
-    assert_false(identity_differs(identity_of(&(struct chat){0}), TEXT("ana's")));
+    assert_false(identity_differs(identity_of(&(struct chat){}), TEXT("ana's")));
     assert_false(identity_differs(TEXT("ana's"), TEXT("")));
     assert_true(identity_differs(TEXT("ana's"), TEXT("bia's")));
 }

@@ -31,9 +31,9 @@ static bool find_fetch(const struct fixture *f, struct replication_message *fetc
  */
 static void expect_backup_to_converge(struct fixture *f, unsigned common, unsigned surplus, unsigned others)
 {
-    struct chat primary_log = {0};
+    struct chat primary_log = {};
     struct replication primary;
-    struct replication_actions answers = {0};
+    struct replication_actions answers = {};
     struct replication_message fetch;
     unsigned rounds = 0;
 

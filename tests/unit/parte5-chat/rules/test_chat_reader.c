@@ -81,7 +81,7 @@ static void take_output(struct reader_output *out)
 
 static void publish(struct change *post)
 {
-    struct reader_output out = {0};
+    struct reader_output out = {};
 
     reader_hear_publication(&world.reader, world.topic, post, world.is_old ? text_of("") : post->body,
                             world.now_ms, &out);
@@ -92,8 +92,8 @@ static void publish(struct change *post)
 static bool serve_page(const struct change_list *log)
 {
     const struct reader_fetch *fetch = &world.reader.fetch;
-    struct reader_output out = {0};
-    struct change_list page = {0};
+    struct reader_output out = {};
+    struct change_list page = {};
 
     if (!reader_wants_page(&world.reader, world.now_ms)) {
         return false;
@@ -128,9 +128,8 @@ static struct reader_topic *join(const char *name)
     return topic;
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-    (void)state;
     reader_free(&world.reader);
     change_list_free(&world.all);
     change_list_free(&world.log);
@@ -166,10 +165,10 @@ static void take_step(enum fault fault, size_t loss_percent)
     }
 }
 
-/* Returns what is wrong with the shown posts, or NULL. The first `earlier` posts preceded the join. */
+/* Returns what is wrong with the shown posts, or nullptr. The first `earlier` posts preceded the join. */
 static const char *find_violation(int64_t earlier)
 {
-    size_t rows[2 * STEPS] = {0}; /* by post: where it was shown, from 1 */
+    size_t rows[2 * STEPS] = {}; /* by post: where it was shown, from 1 */
     size_t last_row = 0;
 
     for (size_t i = 0; i < world.shown.count; i++) {
@@ -186,13 +185,13 @@ static const char *find_violation(int64_t earlier)
         }
         last_row = rows[post];
     }
-    return NULL;
+    return nullptr;
 }
 
 static void run_seeds(enum fault fault)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
-        reset(NULL);
+        reset(nullptr);
         world.random = (struct random){seed};
         world.is_old = below(4) == 0;
         post_many(below(5));
@@ -208,28 +207,25 @@ static void run_seeds(enum fault fault)
             take_step(fault, loss_percent);
         }
         wait_for_check();
-        if (find_violation(earlier) != NULL) {
+        if (find_violation(earlier) != nullptr) {
             fail_msg("seed %" PRIu64 ": %s; repeat with make test ONLY=test_chat_reader", seed,
                      find_violation(earlier));
         }
     }
 }
 
-static void each_post_is_shown_once_and_in_order_beside_a_stale_backup(void **state)
+static void each_post_is_shown_once_and_in_order_beside_a_stale_backup(void **)
 {
-    (void)state;
     run_seeds(STALE_BACKUP);
 }
 
-static void the_same_holds_for_the_log_that_survives_a_split_brain(void **state)
+static void the_same_holds_for_the_log_that_survives_a_split_brain(void **)
 {
-    (void)state;
     run_seeds(SPLIT_BRAIN);
 }
 
-static void the_same_holds_for_a_log_that_starts_afresh(void **state)
+static void the_same_holds_for_a_log_that_starts_afresh(void **)
 {
-    (void)state;
     run_seeds(FRESH_START);
 }
 
@@ -259,9 +255,8 @@ static void skipped_posts_are_counted_and_never_appear_later(void **state)
     }
 }
 
-static void a_fetch_of_too_many_pages_ends_and_says_so(void **state)
+static void a_fetch_of_too_many_pages_ends_and_says_so(void **)
 {
-    (void)state;
     world.topic = join("sala");
     world.page_max = 2;
     post_many(3 * READER_PAGES_MAX);
@@ -272,9 +267,8 @@ static void a_fetch_of_too_many_pages_ends_and_says_so(void **state)
     assert_true(world.skipped_more);
 }
 
-static void a_full_hold_back_queue_loses_no_post(void **state)
+static void a_full_hold_back_queue_loses_no_post(void **)
 {
-    (void)state;
     world.topic = join("sala");
     post_many(5);
     publish(world.log.items[4]);
@@ -290,9 +284,8 @@ static void a_full_hold_back_queue_loses_no_post(void **state)
 
 /* ---- requests ---- */
 
-static void publications_without_a_gap_need_no_request(void **state)
+static void publications_without_a_gap_need_no_request(void **)
 {
-    (void)state;
     world.topic = join("sala");
     for (int i = 0; i < 10; i++) {
         publish(post_to(&world.log));
@@ -302,9 +295,8 @@ static void publications_without_a_gap_need_no_request(void **state)
     assert_shows_the_last(10);
 }
 
-static void one_request_checks_all_topics_of_an_idle_chat(void **state)
+static void one_request_checks_all_topics_of_an_idle_chat(void **)
 {
-    (void)state;
     world.topic = join("sala");
     join("geral");
     join("aula");
@@ -317,9 +309,8 @@ static void one_request_checks_all_topics_of_an_idle_chat(void **state)
     assert_shows_the_last(1);
 }
 
-static void a_notice_causes_a_fetch_at_once(void **state)
+static void a_notice_causes_a_fetch_at_once(void **)
 {
-    (void)state;
     world.topic = join("sala");
     wait_for_check();
     post_many(1);
@@ -330,11 +321,10 @@ static void a_notice_causes_a_fetch_at_once(void **state)
     assert_shows_the_last(1);
 }
 
-static void after_a_refusal_posts_are_shown_despite_a_gap_but_only_once(void **state)
+static void after_a_refusal_posts_are_shown_despite_a_gap_but_only_once(void **)
 {
-    struct reader_output out = {0};
+    struct reader_output out = {};
 
-    (void)state;
     world.topic = join("sala");
     post_many(3);
     publish(world.log.items[1]);

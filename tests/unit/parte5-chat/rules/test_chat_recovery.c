@@ -50,9 +50,9 @@ static void it_refuses_a_candidate_that_is_behind_a_peer_until_that_is_given_up(
     hear(f, MESSAGE_ASK, 2, 4);
     assert_int_equal(count_sent(f, 2, MESSAGE_ANSWER), 0);
 
-    assert_int_equal(replication_give_up(&f->replication, text_of("server9"), &f->out, NULL),
+    assert_int_equal(replication_give_up(&f->replication, text_of("server9"), &f->out, nullptr),
                      ERROR_FIELD_VALUE);
-    assert_int_equal(replication_give_up(&f->replication, text_of("server3"), &f->out, NULL), 0);
+    assert_int_equal(replication_give_up(&f->replication, text_of("server3"), &f->out, nullptr), 0);
     hear(f, MESSAGE_ASK, 2, 4);
     assert_int_equal(count_sent(f, 2, MESSAGE_ANSWER), 1);
 }

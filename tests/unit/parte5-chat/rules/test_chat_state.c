@@ -69,12 +69,11 @@ static int teardown(void **state)
 
 static void expect_name(struct text name, int wanted)
 {
-    assert_int_equal(name_check(name, "user", NULL), wanted);
+    assert_int_equal(name_check(name, "user", nullptr), wanted);
 }
 
-static void only_names_that_are_safe_as_paths_and_topics_are_valid(void **state)
+static void only_names_that_are_safe_as_paths_and_topics_are_valid(void **)
 {
-    (void)state;
     char longest[NAME_MAX_LENGTH + 1];
 
     memset(longest, 'a', sizeof longest);
@@ -83,7 +82,7 @@ static void only_names_that_are_safe_as_paths_and_topics_are_valid(void **state)
     expect_name(TEXT("João da Silva"), 0);
     expect_name(TEXT("..."), 0);
     expect_name(TEXT(""), ERROR_FIELD_VALUE);
-    expect_name((struct text){0}, ERROR_FIELD_VALUE);
+    expect_name((struct text){}, ERROR_FIELD_VALUE);
     expect_name(TEXT("."), ERROR_FIELD_VALUE);
     expect_name(TEXT(".."), ERROR_FIELD_VALUE);
     expect_name(TEXT("../etc/passwd"), ERROR_FIELD_VALUE);
@@ -255,9 +254,8 @@ static void a_cut_change_leaves_no_effect(void **state)
     assert_null(chat_find(f->chat.users, TEXT("ana")));
 }
 
-static void wrong_passwords_delay_the_next_attempt_and_a_right_one_ends_the_delay(void **state)
+static void wrong_passwords_delay_the_next_attempt_and_a_right_one_ends_the_delay(void **)
 {
-    (void)state;
     static struct accounts accounts;
     uint64_t last = 0;
 

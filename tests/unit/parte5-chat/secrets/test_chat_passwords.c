@@ -24,22 +24,21 @@ static bool compare(struct passwords *passwords, const char *password, struct te
 {
     struct request request = {.task.on_done = on_done};
 
-    assert_int_equal(passwords_compare(passwords, &request.task, text_of(password), hash, NULL), 0);
+    assert_int_equal(passwords_compare(passwords, &request.task, text_of(password), hash, nullptr), 0);
     uv_run(passwords->loop, UV_RUN_DEFAULT);
     assert_true(request.answered);
     return request.task.succeeded;
 }
 
-static void a_hash_matches_only_its_password(void **state)
+static void a_hash_matches_only_its_password(void **)
 {
-    (void)state;
     struct passwords passwords;
     struct request request = {.task.on_done = on_done};
     uv_loop_t loop;
 
     assert_int_equal(uv_loop_init(&loop), 0);
-    assert_int_equal(passwords_open(&passwords, &loop, NULL), 0);
-    assert_int_equal(passwords_hash(&passwords, &request.task, TEXT("segredo"), NULL), 0);
+    assert_int_equal(passwords_open(&passwords, &loop, nullptr), 0);
+    assert_int_equal(passwords_hash(&passwords, &request.task, TEXT("segredo"), nullptr), 0);
     assert_false(request.answered); /* the callback comes later, so the loop keeps running */
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_true(request.answered && request.task.succeeded);
@@ -60,9 +59,8 @@ static void a_hash_matches_only_its_password(void **state)
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
-static void the_queue_is_bounded_and_closing_cancels_waiting_tasks(void **state)
+static void the_queue_is_bounded_and_closing_cancels_waiting_tasks(void **)
 {
-    (void)state;
     static struct request request[PASSWORDS_AT_ONCE + PASSWORDS_WAITING + 1];
     struct passwords passwords;
     struct error error;
@@ -70,7 +68,7 @@ static void the_queue_is_bounded_and_closing_cancels_waiting_tasks(void **state)
     size_t started = 0;
 
     assert_int_equal(uv_loop_init(&loop), 0);
-    assert_int_equal(passwords_open(&passwords, &loop, NULL), 0);
+    assert_int_equal(passwords_open(&passwords, &loop, nullptr), 0);
     for (; started < COUNT_OF(request); started++) {
         request[started].task.on_done = on_done;
         int code = passwords_hash(&passwords, &request[started].task, TEXT("x"), &error);

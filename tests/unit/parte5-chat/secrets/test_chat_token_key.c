@@ -12,9 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static void a_secret_that_is_too_short_or_too_long_is_refused(void **state)
+static void a_secret_that_is_too_short_or_too_long_is_refused(void **)
 {
-    (void)state;
     char secret[TOKEN_KEY_MAX + 1];
     struct token_key key;
     struct error error;
@@ -46,7 +45,7 @@ static int remove_folder(void **state)
 {
     struct folder *folder = *state;
 
-    return directory_remove(folder->path, NULL);
+    return directory_remove(folder->path, nullptr);
 }
 
 static void the_secret_is_made_once(void **state)
@@ -56,8 +55,8 @@ static void the_secret_is_made_once(void **state)
     struct token_key second;
     struct stat status;
 
-    assert_int_equal(token_key_from_folder(&first, folder->path, NULL), 0);
-    assert_int_equal(token_key_from_folder(&second, folder->path, NULL), 0);
+    assert_int_equal(token_key_from_folder(&first, folder->path, nullptr), 0);
+    assert_int_equal(token_key_from_folder(&second, folder->path, nullptr), 0);
     assert_int_equal(first.length, 32);
     assert_memory_equal(first.bytes, second.bytes, 32);
     assert_int_equal(stat(folder->file, &status), 0);
@@ -66,7 +65,7 @@ static void the_secret_is_made_once(void **state)
     assert_int_equal(unlink(folder->file), 0);
     assert_int_equal(rmdir(folder->path), 0); /* nothing else was left there */
     assert_int_equal(mkdir(folder->path, 0700), 0);
-    assert_int_equal(token_key_from_folder(&second, folder->path, NULL), 0);
+    assert_int_equal(token_key_from_folder(&second, folder->path, nullptr), 0);
     assert_memory_not_equal(first.bytes, second.bytes, 32);
 }
 
@@ -84,7 +83,7 @@ static void concurrent_servers_create_the_same_secret(void **state)
         pid_t child = fork();
         assert_true(child >= 0);
         if (child == 0) {
-            bool made = token_key_from_folder(&key, folder->path, NULL) == 0 && key.length == 32 &&
+            bool made = token_key_from_folder(&key, folder->path, nullptr) == 0 && key.length == 32 &&
                         write(pipe_ends[1], key.bytes, 32) == 32;
             _exit(made ? 0 : 1);
         }
@@ -110,14 +109,14 @@ static void a_secret_that_others_may_read_is_refused(void **state)
     struct token_key key;
     struct error error;
 
-    assert_int_equal(token_key_from_folder(&key, folder->path, NULL), 0);
+    assert_int_equal(token_key_from_folder(&key, folder->path, nullptr), 0);
     for (mode_t bit = 1; bit < 0100; bit <<= 1) {
         assert_int_equal(chmod(folder->file, 0600 | bit), 0);
         assert_int_equal(token_key_from_folder(&key, folder->path, &error), ERROR_FILE);
         assert_non_null(strstr(error.text, "other users can read or write it"));
     }
     assert_int_equal(chmod(folder->file, 0400), 0);
-    assert_int_equal(token_key_from_folder(&key, folder->path, NULL), 0);
+    assert_int_equal(token_key_from_folder(&key, folder->path, nullptr), 0);
 }
 
 static void write_file(const char *path, const char *content)
@@ -139,7 +138,7 @@ static void a_malformed_secret_is_refused(void **state)
 
     snprintf(content, sizeof content, "%s\n", digits);
     write_file(folder->file, content);
-    assert_int_equal(token_key_from_folder(&key, folder->path, NULL), 0);
+    assert_int_equal(token_key_from_folder(&key, folder->path, nullptr), 0);
     assert_int_equal(key.bytes[31], 31);
 
     /* The file is cut off at every length. The error must not show the secret. */
@@ -169,20 +168,20 @@ static void a_secret_that_is_no_regular_file_is_refused(void **state)
     char other[100];
 
     assert_int_equal(mkdir(folder->file, 0700), 0);
-    assert_int_equal(token_key_from_folder(&key, folder->path, NULL), ERROR_FILE);
+    assert_int_equal(token_key_from_folder(&key, folder->path, nullptr), ERROR_FILE);
     assert_int_equal(rmdir(folder->file), 0);
 
     /* Reading a FIFO must not wait for a writer. */
     assert_int_equal(mkfifo(folder->file, 0600), 0);
-    assert_int_equal(token_key_from_folder(&key, folder->path, NULL), ERROR_FILE);
+    assert_int_equal(token_key_from_folder(&key, folder->path, nullptr), ERROR_FILE);
     assert_int_equal(unlink(folder->file), 0);
 
     snprintf(other, sizeof other, "%s/other", folder->path);
     write_file(other, "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n");
     assert_int_equal(symlink(other, folder->file), 0);
-    assert_int_equal(token_key_from_folder(&key, folder->path, NULL), ERROR_FILE);
+    assert_int_equal(token_key_from_folder(&key, folder->path, nullptr), ERROR_FILE);
 
-    assert_int_equal(token_key_from_folder(&key, "/nowhere/at/all", NULL), ERROR_FILE);
+    assert_int_equal(token_key_from_folder(&key, "/nowhere/at/all", nullptr), ERROR_FILE);
 }
 
 #define IN_FOLDER(name) cmocka_unit_test_setup_teardown(name, make_folder, remove_folder)

@@ -16,7 +16,7 @@ static struct token_key key_of(const char *secret)
 {
     struct token_key key;
 
-    assert_int_equal(token_key_from_text(&key, text_of(secret), NULL), 0);
+    assert_int_equal(token_key_from_text(&key, text_of(secret), nullptr), 0);
     return key;
 }
 
@@ -25,7 +25,7 @@ static struct token token_of(const char *user)
     struct token_key key = key_of(SECRET);
     struct token token;
 
-    assert_int_equal(token_make(&key, text_of(user), NOW, LIFETIME_S, &token, NULL), 0);
+    assert_int_equal(token_make(&key, text_of(user), NOW, LIFETIME_S, &token, nullptr), 0);
     return token;
 }
 
@@ -66,9 +66,8 @@ static bool is_valid_when_signed(const char *head, const char *claims)
     return good;
 }
 
-static void a_token_names_its_user(void **state)
+static void a_token_names_its_user(void **)
 {
-    (void)state;
     static const char *const users[] = {"ana", "Jo\xc3\xa3o da Silva", "\"},{", "a", "\xe2\x98\x95"};
     struct token_key key = key_of(SECRET);
 
@@ -80,9 +79,8 @@ static void a_token_names_its_user(void **state)
     }
 }
 
-static void a_token_expires(void **state)
+static void a_token_expires(void **)
 {
-    (void)state;
     struct token token = token_of("ana");
 
     assert_true(is_valid(token.text, NOW + LIFETIME_S - 1));
@@ -90,9 +88,8 @@ static void a_token_expires(void **state)
     assert_false(is_valid(token.text, INT64_MAX));
 }
 
-static void an_altered_token_is_refused(void **state)
+static void an_altered_token_is_refused(void **)
 {
-    (void)state;
     struct token token = token_of("ana");
     size_t length = strlen(token.text);
 
@@ -110,19 +107,17 @@ static void an_altered_token_is_refused(void **state)
     assert_false(is_valid(token.text, NOW));
 }
 
-static void a_token_signed_with_another_secret_is_refused(void **state)
+static void a_token_signed_with_another_secret_is_refused(void **)
 {
-    (void)state;
     struct token_key other = key_of("another secret, of 32 characters");
     struct token token;
 
-    assert_int_equal(token_make(&other, text_of("ana"), NOW, LIFETIME_S, &token, NULL), 0);
+    assert_int_equal(token_make(&other, text_of("ana"), NOW, LIFETIME_S, &token, nullptr), 0);
     assert_false(is_valid(token.text, NOW));
 }
 
-static void only_hs256_is_accepted(void **state)
+static void only_hs256_is_accepted(void **)
 {
-    (void)state;
     static const char claims[] = "{\"exp\":1763699000,\"user\":\"ana\"}";
     static const char *const heads[] = {"{\"alg\":\"none\"}",
                                         "{\"alg\":\"None\"}",
@@ -155,9 +150,8 @@ static void only_hs256_is_accepted(void **state)
 }
 
 /* libjwt also supports RSA signatures. The check must not use the secret as an RSA key. */
-static void the_secret_is_never_used_as_a_public_key(void **state)
+static void the_secret_is_never_used_as_a_public_key(void **)
 {
-    (void)state;
     static const char pem[] = "-----BEGIN PUBLIC KEY-----\n"
                               "MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n"
                               "-----END PUBLIC KEY-----\n";
@@ -169,9 +163,8 @@ static void the_secret_is_never_used_as_a_public_key(void **state)
     free(token);
 }
 
-static void invalid_claims_are_refused(void **state)
+static void invalid_claims_are_refused(void **)
 {
-    (void)state;
     static const char *const wrong[] = {
         "{\"user\":\"ana\"}",
         "{\"exp\":1763689000,\"user\":\"ana\"}",
@@ -203,9 +196,8 @@ static void invalid_claims_are_refused(void **state)
     }
 }
 
-static void malformed_tokens_are_refused(void **state)
+static void malformed_tokens_are_refused(void **)
 {
-    (void)state;
     struct token_key key = key_of(SECRET);
     char user[NAME_MAX_LENGTH + 1];
     static const char *const wrong[] = {

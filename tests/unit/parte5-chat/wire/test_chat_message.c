@@ -43,7 +43,7 @@ static void check_fields(struct chat_message *message, uint64_t fields)
 static void check_round_trip(struct fixture *f, enum chat_service service, enum chat_direction direction,
                              const struct field_sets *sets)
 {
-    make_message(&f->bytes, service, sets->allowed, NO_FIELD, (struct text){0});
+    make_message(&f->bytes, service, sets->allowed, NO_FIELD, (struct text){});
     assert_int_equal(decode(f, direction, buffer_text(&f->bytes)), 0);
     for (int encoding = CHAT_MESSAGEPACK; encoding <= CHAT_JSON; encoding++) {
         encode(&f->again, &f->message, direction, (enum chat_encoding)encoding);
@@ -70,13 +70,13 @@ static void check_smallest(struct fixture *f, enum chat_service service, enum ch
 {
     uint64_t clocks = FIELD_BIT(FIELD_CODE_TIMESTAMP) | FIELD_BIT(FIELD_CODE_CLOCK);
 
-    make_message(&f->bytes, service, sets->needed | clocks, NO_FIELD, (struct text){0});
+    make_message(&f->bytes, service, sets->needed | clocks, NO_FIELD, (struct text){});
     assert_int_equal(decode(f, direction, buffer_text(&f->bytes)), 0);
     encode(&f->again, &f->message, direction, CHAT_MESSAGEPACK);
 
     if (service == SERVICE_CHANNELS && direction == CHAT_ANSWER) { /* it repeats its list */
         make_message(&f->bytes, service, sets->needed | clocks | FIELD_BIT(FIELD_CODE_USERS), NO_FIELD,
-                     (struct text){0});
+                     (struct text){});
     }
     bool has_status = sets->needed & FIELD_BIT(FIELD_CODE_STATUS); /* make_message wrote "OK" */
     size_t more = has_status ? strlen(chat_success(service)) - strlen("OK") : 0;

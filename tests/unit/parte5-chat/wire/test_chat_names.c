@@ -31,7 +31,7 @@ static void name_of(int number, char name[NAME_MAX_LENGTH + 1])
 /* Creates MANY users or MANY channels, for the service that lists them. */
 static void fill(struct chat *chat, enum chat_service service)
 {
-    *chat = (struct chat){0};
+    *chat = (struct chat){};
     for (int i = 0; i < MANY; i++) {
         char name[NAME_MAX_LENGTH + 1];
         name_of(i, name);
@@ -48,8 +48,8 @@ static void fill(struct chat *chat, enum chat_service service)
 static int read_pages(const struct chat *chat, enum chat_service service, enum chat_encoding encoding,
                       int *names)
 {
-    struct chat_message answer = {0};
-    struct buffer bytes = {0};
+    struct chat_message answer = {};
+    struct buffer bytes = {};
     char last[NAME_MAX_LENGTH + 1] = "";
     int pages = 0;
 
@@ -57,12 +57,12 @@ static int read_pages(const struct chat *chat, enum chat_service service, enum c
         struct chat_message question = {.service = service, .encoding = encoding, .after = text_of(last)};
         chat_message_free(&answer);
         answer.service = service;
-        assert_int_equal(names_answer(chat, &question, &answer, NULL), 0);
+        assert_int_equal(names_answer(chat, &question, &answer, nullptr), 0);
 
         buffer_clear(&bytes);
-        int code = chat_message_encode(&answer, CHAT_ANSWER, encoding, CHAT_MESSAGE_MAX, &bytes, NULL);
+        int code = chat_message_encode(&answer, CHAT_ANSWER, encoding, CHAT_MESSAGE_MAX, &bytes, nullptr);
         assert_int_equal(code, 0);
-        code = chat_message_decode(&answer, CHAT_ANSWER, buffer_text(&bytes), CHAT_MESSAGE_MAX, NULL);
+        code = chat_message_decode(&answer, CHAT_ANSWER, buffer_text(&bytes), CHAT_MESSAGE_MAX, nullptr);
         assert_int_equal(code, 0);
 
         const struct chat_names *page = service == SERVICE_USERS ? &answer.users : &answer.channels;
@@ -77,9 +77,8 @@ static int read_pages(const struct chat *chat, enum chat_service service, enum c
     return pages;
 }
 
-static void names_come_in_pages_that_fit(void **state)
+static void names_come_in_pages_that_fit(void **)
 {
-    (void)state;
     static const enum chat_service services[] = {SERVICE_USERS, SERVICE_CHANNELS};
     struct chat chat;
 
@@ -96,12 +95,11 @@ static void names_come_in_pages_that_fit(void **state)
     }
 }
 
-static void a_page_after_an_unknown_name_is_refused(void **state)
+static void a_page_after_an_unknown_name_is_refused(void **)
 {
-    (void)state;
-    struct chat chat = {0};
+    struct chat chat = {};
     struct error error;
-    struct chat_message answer = {0};
+    struct chat_message answer = {};
     struct chat_message question = {.service = SERVICE_USERS, .after = TEXT("geral")};
 
     apply(&chat, (struct change){.type = CHANGE_LOGIN, .user = TEXT("ana")});
@@ -122,7 +120,7 @@ static void a_page_after_an_unknown_name_is_refused(void **state)
 static void assert_translatable(const struct chat *chat, struct change change)
 {
     struct error error;
-    struct buffer out = {0};
+    struct buffer out = {};
 
     change.request_id = TEXT("5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10");
     assert_int_not_equal(chat_check(chat, &change, &error), 0);
@@ -133,14 +131,13 @@ static void assert_translatable(const struct chat *chat, struct change change)
     buffer_free(&out);
 }
 
-static void every_refusal_of_the_rules_can_be_translated(void **state)
+static void every_refusal_of_the_rules_can_be_translated(void **)
 {
-    (void)state;
     static char long_text[CHAT_BODY_MAX + 1];
     const struct text odd = TEXT("is not known exists already"); /* a name may be part of a reason */
     const struct text ana = TEXT("ana");
     const struct text room = TEXT("sala de aula");
-    struct chat chat = {0};
+    struct chat chat = {};
 
     apply(&chat, (struct change){.type = CHANGE_REGISTER, .user = ana, .body = TEXT("$argon2id$1")});
     apply(&chat, (struct change){.type = CHANGE_CHANNEL, .target = room});
@@ -164,37 +161,34 @@ static void every_refusal_of_the_rules_can_be_translated(void **state)
     chat_free(&chat);
 }
 
-static void every_fixed_refusal_of_the_protocol_can_be_translated(void **state)
+static void every_fixed_refusal_of_the_protocol_can_be_translated(void **)
 {
-    (void)state;
     static const char *const fixed[] = {CHAT_NO_CHANNEL, CHAT_NO_PRIMARY, CHAT_DISK_FULL, CHAT_DISK_LOST};
 
     for (size_t i = 0; i < COUNT_OF(fixed); i++) {
-        struct buffer out = {0};
+        struct buffer out = {};
         assert_true(refusal_translate(text_of(fixed[i]), &out));
         assert_true(out.length > 0);
         buffer_free(&out);
     }
 }
 
-static void the_shown_sentence_keeps_the_numbers_of_the_reason(void **state)
+static void the_shown_sentence_keeps_the_numbers_of_the_reason(void **)
 {
-    (void)state;
-    struct buffer out = {0};
+    struct buffer out = {};
 
     assert_true(refusal_translate(TEXT("message: 20000 bytes, at most 16384 are allowed"), &out));
     assert_string_equal(buffer_string(&out), "the message has 20000 bytes; the limit is 16384");
     buffer_free(&out);
 }
 
-static void an_unknown_reason_is_unchanged(void **state)
+static void an_unknown_reason_is_unchanged(void **)
 {
-    (void)state;
     static const char *const texts[] = {"",        "user ana",      "user ana is not knownX",
                                         "channel", "acesso negado", "user "};
 
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        struct buffer out = {0};
+        struct buffer out = {};
         assert_false(refusal_translate(text_of(texts[i]), &out));
         assert_text_equal(buffer_text(&out), text_of(texts[i]));
         buffer_free(&out);

@@ -27,9 +27,8 @@ static int try_whole(struct text bytes, struct error *error)
     return reader.code;
 }
 
-static void integers_of_every_width_are_read(void **state)
+static void integers_of_every_width_are_read(void **)
 {
-    (void)state;
     const struct {
         struct text bytes;
         int64_t number;
@@ -56,18 +55,16 @@ static void integers_of_every_width_are_read(void **state)
     }
 }
 
-static void a_number_beyond_63_bits_is_no_integer(void **state)
+static void a_number_beyond_63_bits_is_no_integer(void **)
 {
-    (void)state;
     struct pack_value value = read_one(TEXT("\xcf\xff\xff\xff\xff\xff\xff\xff\xff"));
 
     assert_int_equal(value.kind, PACK_FLOAT);
     assert_true(value.number == 18446744073709551616.0);
 }
 
-static void floats_and_plain_values_are_read(void **state)
+static void floats_and_plain_values_are_read(void **)
 {
-    (void)state;
     assert_true(read_one(TEXT("\xca\x3f\x80\x00\x00")).number == 1.0);
     assert_true(read_one(TEXT("\xcb\xc0\x04\x00\x00\x00\x00\x00\x00")).number == -2.5);
     assert_int_equal(read_one(TEXT("\xc0")).kind, PACK_NIL);
@@ -75,9 +72,8 @@ static void floats_and_plain_values_are_read(void **state)
     assert_true(read_one(TEXT("\xc3")).boolean);
 }
 
-static void strings_bytes_and_extensions_are_not_copied(void **state)
+static void strings_bytes_and_extensions_are_not_copied(void **)
 {
-    (void)state;
     const struct {
         struct text bytes;
         enum pack_kind kind;
@@ -107,9 +103,8 @@ static void strings_bytes_and_extensions_are_not_copied(void **state)
     }
 }
 
-static void arrays_and_maps_report_their_count(void **state)
+static void arrays_and_maps_report_their_count(void **)
 {
-    (void)state;
     assert_int_equal(read_one(TEXT("\x93\x01\x02\x03")).count, 3);
     assert_int_equal(read_one(TEXT("\xdc\x00\x02\x01\x02")).count, 2);
     assert_int_equal(read_one(TEXT("\xdd\x00\x00\x00\x02\x01\x90")).count, 2);
@@ -119,9 +114,8 @@ static void arrays_and_maps_report_their_count(void **state)
 }
 
 /* Five bytes that announce gigabytes are refused as truncated, for every type. */
-static void a_length_beyond_the_input_is_refused(void **state)
+static void a_length_beyond_the_input_is_refused(void **)
 {
-    (void)state;
     static const char heads[] = "\xc6\xc9\xdb\xdd\xdf";
     struct error error;
 
@@ -136,9 +130,8 @@ static void a_length_beyond_the_input_is_refused(void **state)
 }
 
 /* Each of these values is complete, and each of its prefixes is truncated. */
-static void a_value_that_is_cut_anywhere_is_refused(void **state)
+static void a_value_that_is_cut_anywhere_is_refused(void **)
 {
-    (void)state;
     const struct text whole[] = {
         TEXT("\x82\xa1k\x93\x01\xcb\xc0\x04\x00\x00\x00\x00\x00\x00\xd9\x03xyz\xa1l\xc7\x02\x05xx"),
         TEXT("\xdd\x00\x00\x00\x02\xcf\x00\x00\x00\x00\x00\x00\x00\x01\xc6\x00\x00\x00\x02ok"),
@@ -147,17 +140,17 @@ static void a_value_that_is_cut_anywhere_is_refused(void **state)
     for (size_t i = 0; i < COUNT_OF(whole); i++) {
         read_one(whole[i]);
         for (size_t length = 0; length < whole[i].length; length++) {
-            assert_int_equal(try_whole((struct text){whole[i].bytes, length}, NULL), ERROR_NOT_MESSAGEPACK);
+            assert_int_equal(try_whole((struct text){whole[i].bytes, length}, nullptr),
+                             ERROR_NOT_MESSAGEPACK);
         }
     }
 }
 
-static void nesting_is_bounded_in_both_encodings(void **state)
+static void nesting_is_bounded_in_both_encodings(void **)
 {
-    (void)state;
     char deep[100000];
-    struct buffer json = {0};
-    struct buffer out = {0};
+    struct buffer json = {};
+    struct buffer out = {};
     struct error error;
 
     memset(deep, '\x91', PACK_DEPTH_MAX);
@@ -177,9 +170,8 @@ static void nesting_is_bounded_in_both_encodings(void **state)
     buffer_free(&out);
 }
 
-static void json_becomes_messagepack_and_json_again(void **state)
+static void json_becomes_messagepack_and_json_again(void **)
 {
-    (void)state;
     const struct text same[] = {
         TEXT("{}"),
         TEXT("{\"a\":{},\"b\":[],\"c\":[[],{\"d\":null}]}"),
@@ -187,13 +179,13 @@ static void json_becomes_messagepack_and_json_again(void **state)
         TEXT("{\"s\":\"caf\xc3\xa9 \\\" \\\\ \\n \xf0\x9f\x98\x80\",\"t\":true,\"f\":false}"),
         TEXT("{\"a\":1,\"a\":2}"),
     };
-    struct buffer packed = {0};
-    struct buffer json = {0};
+    struct buffer packed = {};
+    struct buffer json = {};
 
     for (size_t i = 0; i < COUNT_OF(same); i++) {
         buffer_clear(&packed);
         buffer_clear(&json);
-        assert_int_equal(pack_from_json(same[i], &packed, NULL), 0);
+        assert_int_equal(pack_from_json(same[i], &packed, nullptr), 0);
         read_one(buffer_text(&packed));
         pack_to_json(buffer_text(&packed), &json);
         assert_text_equal(buffer_text(&json), same[i]);
@@ -202,9 +194,8 @@ static void json_becomes_messagepack_and_json_again(void **state)
     buffer_free(&json);
 }
 
-static void anything_but_a_json_object_is_refused(void **state)
+static void anything_but_a_json_object_is_refused(void **)
 {
-    (void)state;
     const struct {
         struct text json;
         int code;
@@ -219,7 +210,7 @@ static void anything_but_a_json_object_is_refused(void **state)
         {TEXT("{\"a\":\"\\ud800\"}"), ERROR_NOT_JSON},
         {TEXT("{\"a\":\"\xff\"}"), ERROR_NOT_UTF8},
     };
-    struct buffer out = {0};
+    struct buffer out = {};
     struct error error;
 
     for (size_t i = 0; i < COUNT_OF(cases); i++) {

@@ -30,7 +30,7 @@ static struct change *make_change(enum change_type type, int64_t seq)
                             .epoch = 65};
 
     if (type == CHANGE_IN_SYNC_SET) { /* no client requests this change */
-        fields.request_id = fields.user = (struct text){0};
+        fields.request_id = fields.user = (struct text){};
     }
     if (type == CHANGE_CHANNEL || type == CHANGE_SUBSCRIBE || type == CHANGE_LEAVE ||
         type == CHANGE_PUBLISH) {
@@ -96,11 +96,13 @@ static void expect_message_round_trip(struct fixture *f, const struct replicatio
 
 static void every_replication_message_survives_a_round_trip(void **state)
 {
-    static const enum chat_service services[] = {
-        [MESSAGE_ASK] = SERVICE_REPLICATE_ASK,     [MESSAGE_ANSWER] = SERVICE_REPLICATE_ANSWER,
-        [MESSAGE_FETCH] = SERVICE_REPLICATE_FETCH, [MESSAGE_CHANGES] = SERVICE_REPLICATE_CHANGES,
-        [MESSAGE_ACK] = SERVICE_REPLICATE_ACK,     [MESSAGE_REFUSE] = SERVICE_REPLICATE_REFUSE,
-        [MESSAGE_PING] = SERVICE_REPLICATE_PING};
+    static const enum chat_service services[] = {[MESSAGE_ASK] = SERVICE_REPLICATE_ASK,
+                                                 [MESSAGE_ANSWER] = SERVICE_REPLICATE_ANSWER,
+                                                 [MESSAGE_FETCH] = SERVICE_REPLICATE_FETCH,
+                                                 [MESSAGE_CHANGES] = SERVICE_REPLICATE_CHANGES,
+                                                 [MESSAGE_ACK] = SERVICE_REPLICATE_ACK,
+                                                 [MESSAGE_REFUSE] = SERVICE_REPLICATE_REFUSE,
+                                                 [MESSAGE_PING] = SERVICE_REPLICATE_PING};
     static const struct replication_message own_fields[] = {
         [MESSAGE_ANSWER] = {.answer = {9, true}},
         [MESSAGE_CHANGES] = {.changes = {.after_seq = 7, .after_epoch = 66}},
@@ -121,9 +123,8 @@ static void every_replication_message_survives_a_round_trip(void **state)
     }
 }
 
-static void the_lowest_bit_of_an_idle_set_on_the_wire_is_the_first_server(void **state)
+static void the_lowest_bit_of_an_idle_set_on_the_wire_is_the_first_server(void **)
 {
-    (void)state;
     const struct replication_message sent = {.type = MESSAGE_PING,
                                              .idle_set.servers = SERVER_BIT(1) | SERVER_BIT(SERVERS_MAX)};
     struct chat_message wire = message_from_replication(&sent);
@@ -176,9 +177,8 @@ static void the_longest_message_fits(void **state)
     change_list_free(&replication.changes.list);
 }
 
-static void an_invalid_message_is_refused(void **state)
+static void an_invalid_message_is_refused(void **)
 {
-    (void)state;
     struct chat_message message = {.service = SERVICE_LOGIN};
     struct replication_message replication;
 

@@ -81,7 +81,7 @@ static void check_missing(struct fixture *f, enum chat_service service, enum cha
             continue;
         }
         snprintf(wanted, sizeof wanted, "%s is missing", chat_fields[field].name);
-        make_message(&f->bytes, service, sets->allowed & ~FIELD_BIT(field), NO_FIELD, (struct text){0});
+        make_message(&f->bytes, service, sets->allowed & ~FIELD_BIT(field), NO_FIELD, (struct text){});
         assert_int_equal(decode(f, direction, buffer_text(&f->bytes)), ERROR_FIELD_MISSING);
         assert_string_equal(f->error.text, wanted);
         make_message(&f->bytes, service, sets->allowed, field, TEXT("\xc0")); /* null counts as absent */
@@ -229,7 +229,7 @@ static void a_message_above_the_limit_is_refused(void **state)
 static void a_refusal_has_the_service_and_encoding_of_its_request(void **state)
 {
     struct fixture *f = *state;
-    struct chat_message answer = {0};
+    struct chat_message answer = {};
     const struct text wrong_user =
         TEXT("{\"service\":\"publish\",\"data\":{\"user\":5,\"request_id\":\"" UUID "\"}}");
 
@@ -305,7 +305,7 @@ static bool is_of_service(const char *reason)
         &(struct chat_message){.status = STATUS_ERROR, .description = text_of(reason)});
 }
 
-static void an_unknown_service_is_told_from_other_reasons(void **state)
+static void an_unknown_service_is_told_from_other_reasons(void **)
 {
     static const char *const of_service[] = {"Unknown service: subscribe",
                                              "Serviço não reconhecido",
@@ -318,7 +318,6 @@ static void an_unknown_service_is_told_from_other_reasons(void **state)
     static const char *const others[] = {"unknown channel", "Canal suporte não existe", "usuário inválido",
                                          "banned",          "servidor cheio",           "login first"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT_OF(of_service); i++) {
         assert_true(is_of_service(of_service[i]));
     }

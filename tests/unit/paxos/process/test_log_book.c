@@ -13,21 +13,19 @@
 static char folder[64];
 static char path[96];
 
-static int make_folder(void **state)
+static int make_folder(void **)
 {
-    (void)state;
     snprintf(folder, sizeof folder, "/tmp/ordem-book-XXXXXX");
-    if (mkdtemp(folder) == NULL) {
+    if (mkdtemp(folder) == nullptr) {
         return -1;
     }
     snprintf(path, sizeof path, "%s/a_all.log", folder);
     return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_folder(void **)
 {
     char old[128];
-    (void)state;
 
     snprintf(old, sizeof old, "%s.1", path);
     (void)unlink(old);
@@ -46,7 +44,7 @@ static void add(struct log_book *book, int number)
 /* Checks the number of lines that the book returns, and the numbers of the first and the last line. */
 static void assert_lines(const struct log_book *book, size_t count, int first, int last)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     char wanted[64];
     size_t lines = 0;
 
@@ -63,17 +61,16 @@ static void assert_lines(const struct log_book *book, size_t count, int first, i
     buffer_free(&out);
 }
 
-static void only_the_last_lines_are_returned(void **state)
+static void only_the_last_lines_are_returned(void **)
 {
-    (void)state;
     static struct log_book book;
-    struct buffer out = {0};
+    struct buffer out = {};
 
     log_book_add(&book, TEXT("{}")); /* a book that is not open ignores the line */
     log_book_write(&book, TEXT(""), &out);
     assert_text_equal(buffer_text(&out), TEXT("[]"));
     buffer_free(&out);
-    assert_int_equal(log_book_open(&book, path, NULL), 0);
+    assert_int_equal(log_book_open(&book, path, nullptr), 0);
 
     add(&book, 1);
     assert_lines(&book, 1, 1, 1);
@@ -85,12 +82,11 @@ static void only_the_last_lines_are_returned(void **state)
     log_book_close(&book);
 }
 
-static void a_reopened_book_has_the_valid_lines_of_its_file(void **state)
+static void a_reopened_book_has_the_valid_lines_of_its_file(void **)
 {
-    (void)state;
     static struct log_book book;
 
-    assert_int_equal(log_book_open(&book, path, NULL), 0);
+    assert_int_equal(log_book_open(&book, path, nullptr), 0);
     add(&book, 1);
     log_book_flush(&book, "a");
     log_book_close(&book);
@@ -98,13 +94,13 @@ static void a_reopened_book_has_the_valid_lines_of_its_file(void **state)
     assert_non_null(file);
     assert_true(fputs("no JSON\n{\"number\":2}\n{\"number\":", file) >= 0); /* a crash cut the last line */
     assert_int_equal(fclose(file), 0);
-    assert_int_equal(log_book_open(&book, path, NULL), 0);
+    assert_int_equal(log_book_open(&book, path, nullptr), 0);
 
     add(&book, 3);
     log_book_flush(&book, "a");
     assert_lines(&book, 3, 1, 3);
     log_book_close(&book);
-    assert_int_equal(log_book_open(&book, path, NULL), 0);
+    assert_int_equal(log_book_open(&book, path, nullptr), 0);
     assert_lines(&book, 3, 1, 3);
     log_book_close(&book);
 }
@@ -112,13 +108,12 @@ static void a_reopened_book_has_the_valid_lines_of_its_file(void **state)
 #define EARLY "{\"ts\":\"2026-11-21T09:30:00.123456Z\",\"level\":\"info\"}"
 #define LATE  "{\"ts\":\"2026-11-21T09:30:00.123457Z\",\"level\":\"info\"}"
 
-static void a_second_request_gets_only_new_lines(void **state)
+static void a_second_request_gets_only_new_lines(void **)
 {
-    (void)state;
     static struct log_book book;
-    struct buffer out = {0};
+    struct buffer out = {};
 
-    assert_int_equal(log_book_open(&book, path, NULL), 0);
+    assert_int_equal(log_book_open(&book, path, nullptr), 0);
     log_book_add(&book, TEXT(EARLY));
     log_book_add(&book, TEXT(LATE));
     log_book_write(&book, TEXT("2026-11-21T09:30:00.123456Z"), &out);
@@ -137,16 +132,15 @@ static long size_of(const char *name)
     return stat(name, &status) == 0 ? (long)status.st_size : -1;
 }
 
-static void a_full_file_is_rotated(void **state)
+static void a_full_file_is_rotated(void **)
 {
-    (void)state;
     static struct log_book book;
     static char line[LOG_BOOK_LINE_MAX + 2];
     char old[128];
 
     snprintf(old, sizeof old, "%s.1", path);
     snprintf(line, sizeof line, "{\"long\":\"%0*d\"}", LOG_BOOK_LINE_MAX - 11, 0);
-    assert_int_equal(log_book_open(&book, path, NULL), 0);
+    assert_int_equal(log_book_open(&book, path, nullptr), 0);
 
     for (int i = 0; i < 3 * LOG_BOOK_BYTES / LOG_BOOK_LINE_MAX; i++) {
         log_book_add(&book, text_of(line));
@@ -159,11 +153,10 @@ static void a_full_file_is_rotated(void **state)
     log_book_close(&book);
 }
 
-static void the_error_names_a_file_that_cannot_be_opened(void **state)
+static void the_error_names_a_file_that_cannot_be_opened(void **)
 {
-    (void)state;
     static struct log_book book;
-    struct error error = {0};
+    struct error error = {};
 
     assert_int_equal(log_book_open(&book, "/dev/null/x", &error), ERROR_FILE);
     assert_non_null(strstr(error.text, "/dev/null/x"));

@@ -20,7 +20,7 @@ static void setup(struct fixture *fixture)
 {
     char *bytes = memory_new_zeroed(LARGE, 1);
 
-    *fixture = (struct fixture){0};
+    *fixture = (struct fixture){};
     acceptor_init(&fixture->acceptor, 1, 2, 1, STANDING_NEW);
     fixture->large = value_create(&(struct client_command){.bytes = bytes, .length = LARGE}, 1);
     free(bytes);
@@ -70,7 +70,7 @@ static uint64_t fill(struct fixture *fixture)
 static void checkpoint(struct fixture *fixture, uint32_t learner, uint64_t instance)
 {
     struct paxos_message *message =
-        paxos_message_create(PAXOS_CHECKPOINT, learner, (struct ballot){0}, instance);
+        paxos_message_create(PAXOS_CHECKPOINT, learner, (struct ballot){}, instance);
 
     acceptor_receive(&fixture->acceptor, message, &fixture->out);
     paxos_message_release(message);
@@ -78,9 +78,8 @@ static void checkpoint(struct fixture *fixture, uint32_t learner, uint64_t insta
 
 /* ---- room ---- */
 
-static void accepted_values_always_fit_into_one_promise(void **state)
+static void accepted_values_always_fit_into_one_promise(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
@@ -93,24 +92,22 @@ static void accepted_values_always_fit_into_one_promise(void **state)
 }
 
 /* Otherwise a new leader could not finish the earlier instances, and no learner would ever make room. */
-static void a_full_acceptor_still_accepts_earlier_instances(void **state)
+static void a_full_acceptor_still_accepts_earlier_instances(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
-    accepts(&fixture, low, 300, NULL); /* gaps before it */
+    accepts(&fixture, low, 300, nullptr); /* gaps before it */
     uint64_t last = fill(&fixture);
     assert_true(last >= 299);
     for (uint64_t i = 1; i <= 300; i++) {
-        assert_true(accepts(&fixture, high, i, i % 2 == 0 ? fixture.large : NULL));
+        assert_true(accepts(&fixture, high, i, i % 2 == 0 ? fixture.large : nullptr));
     }
     teardown(&fixture);
 }
 
-static void a_half_full_acceptor_waits_only_for_the_fastest_learner(void **state)
+static void a_half_full_acceptor_waits_only_for_the_fastest_learner(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
@@ -118,7 +115,7 @@ static void a_half_full_acceptor_waits_only_for_the_fastest_learner(void **state
     checkpoint(&fixture, 1, last - 10);
     assert_true(fixture.acceptor.accepted.forgotten == last - 10);
 
-    accepts(&fixture, low, last + 1, NULL);
+    accepts(&fixture, low, last + 1, nullptr);
     checkpoint(&fixture, 1, last);
     assert_true(fixture.acceptor.accepted.forgotten == last - 10);
 
@@ -128,14 +125,13 @@ static void a_half_full_acceptor_waits_only_for_the_fastest_learner(void **state
     teardown(&fixture);
 }
 
-static void an_acceptor_waits_for_a_slow_learner_only_within_its_patience(void **state)
+static void an_acceptor_waits_for_a_slow_learner_only_within_its_patience(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
     fixture.acceptor.patience = 3;
-    accepts(&fixture, low, 10, NULL);
+    accepts(&fixture, low, 10, nullptr);
     checkpoint(&fixture, 1, 10);
     assert_int_equal(fixture.acceptor.accepted.forgotten, 7);
     teardown(&fixture);
@@ -175,9 +171,8 @@ static void join_cluster(struct fixture *fixture)
     acceptor_restore(&fixture->acceptor, &(struct paxos_record){RECORD_BEGUN});
 }
 
-static void a_vote_goes_to_the_proposer_and_to_all_learners(void **state)
+static void a_vote_goes_to_the_proposer_and_to_all_learners(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
@@ -188,16 +183,15 @@ static void a_vote_goes_to_the_proposer_and_to_all_learners(void **state)
     teardown(&fixture);
 }
 
-static void a_fetch_gets_the_votes_from_its_instance_on(void **state)
+static void a_fetch_gets_the_votes_from_its_instance_on(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
     join_cluster(&fixture);
-    accepts(&fixture, low, 1, NULL);
+    accepts(&fixture, low, 1, nullptr);
     accepts(&fixture, low, 2, fixture.large);
-    receive(&fixture, paxos_message_create(PAXOS_FETCH, 2, (struct ballot){0}, 2));
+    receive(&fixture, paxos_message_create(PAXOS_FETCH, 2, (struct ballot){}, 2));
     const struct paxos_message *answer = sent(&fixture, PAXOS_ACCEPTED, TO_LEARNERS, 2);
     assert_int_equal(answer->count, 1);
     assert_ptr_equal(answer->proposals[0].value, fixture.large);
@@ -205,9 +199,8 @@ static void a_fetch_gets_the_votes_from_its_instance_on(void **state)
     teardown(&fixture);
 }
 
-static void a_promise_names_its_first_instance_and_ends_older_confirmations(void **state)
+static void a_promise_names_its_first_instance_and_ends_older_confirmations(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
@@ -218,9 +211,8 @@ static void a_promise_names_its_first_instance_and_ends_older_confirmations(void
     teardown(&fixture);
 }
 
-static void a_request_with_another_member_list_gets_the_acceptors_list(void **state)
+static void a_request_with_another_member_list_gets_the_acceptors_list(void **)
 {
-    (void)state;
     struct paxos_message *prepare = paxos_message_create(PAXOS_PREPARE, 1, low, 1);
     struct fixture fixture;
 
@@ -234,14 +226,13 @@ static void a_request_with_another_member_list_gets_the_acceptors_list(void **st
 
 /* ---- restarts ---- */
 
-static void a_restored_vote_implies_its_promise(void **state)
+static void a_restored_vote_implies_its_promise(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     setup(&fixture);
     acceptor_restore(&fixture.acceptor, &(struct paxos_record){RECORD_ACCEPTED, high, 1});
-    assert_false(accepts(&fixture, low, 2, NULL));
+    assert_false(accepts(&fixture, low, 2, nullptr));
     teardown(&fixture);
 }
 

@@ -61,7 +61,7 @@ static struct paxos_message *draw_message(struct random *random, enum paxos_type
         struct value *value = value_create(&(struct client_command){1, random_below(random, 50)}, 1);
         uint64_t instance = random_below(random, 12);
         bool has_value = !once_in(random, 4);
-        paxos_message_add(message, instance, draw_ballot(random, current), has_value ? value : NULL);
+        paxos_message_add(message, instance, draw_ballot(random, current), has_value ? value : nullptr);
         value_release(value);
     }
     return message;
@@ -79,8 +79,8 @@ static void assert_same_state(const struct acceptor *a, const struct acceptor *b
     for (uint64_t i = a->accepted.forgotten + 1; i <= proposal_map_last(&a->accepted); i++) {
         const struct proposal *in_a = proposal_map_find(&a->accepted, i);
         const struct proposal *in_b = proposal_map_find(&b->accepted, i);
-        assert_int_equal(in_a == NULL, in_b == NULL);
-        if (in_a != NULL && in_b != NULL) {
+        assert_int_equal(in_a == nullptr, in_b == nullptr);
+        if (in_a != nullptr && in_b != nullptr) {
             assert_int_equal(ballot_compare(in_a->ballot, in_b->ballot), 0);
             assert_ptr_equal(in_a->value, in_b->value);
         }
@@ -88,10 +88,9 @@ static void assert_same_state(const struct acceptor *a, const struct acceptor *b
 }
 
 /* A second acceptor gets only the records, as after a restart. It must always have the same state. */
-static void an_acceptor_records_every_change(void **state)
+static void an_acceptor_records_every_change(void **)
 {
-    (void)state;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct random random = {seed};
@@ -140,12 +139,11 @@ static void give_event(struct proposer *proposer, struct random *random, uint64_
     proposer_propose(proposer, out);
 }
 
-static void a_proposer_survives_any_messages(void **state)
+static void a_proposer_survives_any_messages(void **)
 {
-    (void)state;
     const struct proposer_options options = {
         .id = 1, .acceptors = ACCEPTORS, .window = 4, .batch = 2, .heartbeat_ms = 10, .timeout_ms = 40};
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     size_t decisions = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -166,10 +164,9 @@ static void a_proposer_survives_any_messages(void **state)
     paxos_actions_free(&out);
 }
 
-static void a_learner_survives_any_messages(void **state)
+static void a_learner_survives_any_messages(void **)
 {
-    (void)state;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     size_t applied = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -183,7 +180,7 @@ static void a_learner_survives_any_messages(void **state)
             learner_checkpointed(&learner, draw_number(&random, 12), &out);
             learner_backed_up(&learner, draw_number(&random, 12));
             if (once_in(&random, 200)) {
-                learner_install(&learner, draw_number(&random, 12), &(struct sessions){0});
+                learner_install(&learner, draw_number(&random, 12), &(struct sessions){});
             }
             learner_tick(&learner, &out);
             applied += count_actions(&out, PAXOS_APPLY);
@@ -196,9 +193,8 @@ static void a_learner_survives_any_messages(void **state)
     paxos_actions_free(&out);
 }
 
-static void a_coordinator_survives_any_answers(void **state)
+static void a_coordinator_survives_any_answers(void **)
 {
-    (void)state;
     uint64_t finished = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {

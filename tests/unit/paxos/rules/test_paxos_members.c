@@ -22,14 +22,14 @@ static void add_acceptor(struct group *group, uint32_t number, enum standing sta
     acceptor_free(acceptor); /* the new acceptor may replace an earlier one */
     acceptor_init(acceptor, number, 1, 100 + number, standing);
     if (last > 0) {
-        proposal_map_put(&acceptor->accepted, last, (struct ballot){1, 1}, NULL);
+        proposal_map_put(&acceptor->accepted, last, (struct ballot){1, 1}, nullptr);
     }
 }
 
 /* Starts this many new acceptors. The proposer's settings name the first `named` of them. */
 static void start_group(struct group *group, unsigned acceptors, unsigned named)
 {
-    *group = (struct group){0};
+    *group = (struct group){};
     for (uint32_t i = 1; i <= acceptors; i++) {
         add_acceptor(group, i, STANDING_NEW, 0);
     }
@@ -54,7 +54,7 @@ static void deliver_to_proposer(struct group *group, struct paxos_message *messa
 /* Delivers a message to one acceptor, and the answer to the proposer. */
 static void deliver_to_acceptor(struct group *group, uint32_t number, struct paxos_message *message)
 {
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     if (group->away[number]) {
         return;
@@ -84,7 +84,7 @@ static void broadcast(struct group *group, struct paxos_actions *out)
 
 static void deliver_to_proposer(struct group *group, struct paxos_message *message)
 {
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     proposer_receive(&group->proposer, message, 0, &out);
     broadcast(group, &out);
@@ -94,7 +94,7 @@ static void deliver_to_proposer(struct group *group, struct paxos_message *messa
 static void pass_time(struct group *group, unsigned attempts)
 {
     for (unsigned i = 0; i <= 2 * attempts; i++) {
-        struct paxos_actions out = {0};
+        struct paxos_actions out = {};
         proposer_tick(&group->proposer, group->clock_ms, 0, &out);
         group->clock_ms += TIMEOUT_MS / 2 + 1;
         broadcast(group, &out);
@@ -131,9 +131,8 @@ static void restart_proposer(struct group *group, unsigned named)
 
 /* ---- a new cluster ---- */
 
-static void a_new_cluster_starts_when_all_acceptors_have_answered(void **state)
+static void a_new_cluster_starts_when_all_acceptors_have_answered(void **)
 {
-    (void)state;
     struct group group;
 
     start_group(&group, 3, 3);
@@ -153,9 +152,8 @@ static void a_new_cluster_starts_when_all_acceptors_have_answered(void **state)
     free_group(&group);
 }
 
-static void an_interrupted_first_start_is_continued(void **state)
+static void an_interrupted_first_start_is_continued(void **)
 {
-    (void)state;
     const uint32_t identities[] = {101, 102, 103};
     struct group group;
 
@@ -170,9 +168,8 @@ static void an_interrupted_first_start_is_continued(void **state)
     free_group(&group);
 }
 
-static void a_proposer_must_name_exactly_the_members(void **state)
+static void a_proposer_must_name_exactly_the_members(void **)
 {
-    (void)state;
     struct group group;
 
     start_group(&group, 5, 3);
@@ -188,9 +185,8 @@ static void a_proposer_must_name_exactly_the_members(void **state)
     free_group(&group);
 }
 
-static void an_acceptor_with_a_new_disk_does_not_count(void **state)
+static void an_acceptor_with_a_new_disk_does_not_count(void **)
 {
-    (void)state;
     struct group group;
 
     start_group(&group, 3, 3);
@@ -211,9 +207,8 @@ static void an_acceptor_with_a_new_disk_does_not_count(void **state)
 
 /* ---- clusters from before there were lists ---- */
 
-static void old_acceptors_get_a_list_when_all_have_answered(void **state)
+static void old_acceptors_get_a_list_when_all_have_answered(void **)
 {
-    (void)state;
     struct group group;
 
     start_group(&group, 3, 3);
@@ -236,9 +231,8 @@ static void old_acceptors_get_a_list_when_all_have_answered(void **state)
     free_group(&group);
 }
 
-static void a_cluster_with_data_refuses_empty_disks(void **state)
+static void a_cluster_with_data_refuses_empty_disks(void **)
 {
-    (void)state;
     struct group group;
 
     start_group(&group, 3, 3);
@@ -263,12 +257,11 @@ static void a_cluster_with_data_refuses_empty_disks(void **state)
     free_group(&group);
 }
 
-static void empty_disks_are_refused_if_decisions_are_known(void **state)
+static void empty_disks_are_refused_if_decisions_are_known(void **)
 {
-    (void)state;
     struct group group;
-    struct paxos_actions out = {0};
-    struct paxos_message *checkpoint = paxos_message_create(PAXOS_CHECKPOINT, 1, (struct ballot){0}, 42);
+    struct paxos_actions out = {};
+    struct paxos_message *checkpoint = paxos_message_create(PAXOS_CHECKPOINT, 1, (struct ballot){}, 42);
 
     start_group(&group, 3, 3);
     acceptor_receive(&group.acceptors[2], checkpoint, &out);

@@ -15,7 +15,7 @@ static uint32_t digest_of(const struct client_command *command)
 static struct outcome decide(uint64_t instance, uint64_t timestamp)
 {
     struct value *value = value_create(&(struct client_command){CLIENT, timestamp, "{}", 2}, 1);
-    struct outcomes outcomes = {0};
+    struct outcomes outcomes = {};
     struct outcome outcome;
 
     outcomes_begin(&outcomes, instance);
@@ -29,15 +29,13 @@ static struct outcome decide(uint64_t instance, uint64_t timestamp)
     return outcome;
 }
 
-static void another_command_in_that_instance_is_missing(void **state)
+static void another_command_in_that_instance_is_missing(void **)
 {
-    (void)state;
     assert_true(decide(2, 3).is_missing);
 }
 
-static void the_same_command_and_a_later_instance_take_effect(void **state)
+static void the_same_command_and_a_later_instance_take_effect(void **)
 {
-    (void)state;
     assert_false(decide(2, 2).is_missing);
     assert_false(decide(3, 3).is_missing);
 }

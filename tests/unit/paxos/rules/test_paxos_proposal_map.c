@@ -13,39 +13,37 @@ static struct value *value_of(const char *bytes, size_t length)
     return value_create(&(struct client_command){.bytes = bytes, .length = length}, 1);
 }
 
-static void the_window_advances_as_instances_are_forgotten(void **state)
+static void the_window_advances_as_instances_are_forgotten(void **)
 {
-    (void)state;
-    struct proposal_map map = {0};
+    struct proposal_map map = {};
 
     assert_null(proposal_map_find(&map, 1));
-    assert_true(proposal_map_put(&map, 2, ballot, NULL));
+    assert_true(proposal_map_put(&map, 2, ballot, nullptr));
     assert_null(proposal_map_find(&map, 1));
     assert_non_null(proposal_map_find(&map, 2));
     assert_true(proposal_map_last(&map) == 2);
 
     proposal_map_forget(&map, 2);
     assert_null(proposal_map_find(&map, 2));
-    assert_false(proposal_map_put(&map, 2, ballot, NULL));
-    assert_false(proposal_map_put(&map, 0, ballot, NULL));
+    assert_false(proposal_map_put(&map, 2, ballot, nullptr));
+    assert_false(proposal_map_put(&map, 0, ballot, nullptr));
     assert_true(proposal_map_last(&map) == 2);
-    assert_false(proposal_map_put(&map, PAXOS_HELD_MAX + 3, ballot, NULL));
-    assert_true(proposal_map_put(&map, PAXOS_HELD_MAX + 2, ballot, NULL));
+    assert_false(proposal_map_put(&map, PAXOS_HELD_MAX + 3, ballot, nullptr));
+    assert_true(proposal_map_put(&map, PAXOS_HELD_MAX + 2, ballot, nullptr));
 
     proposal_map_forget(&map, UINT64_MAX - 1);
     assert_true(proposal_map_last(&map) == UINT64_MAX - 1 && map.bytes == 0);
     proposal_map_free(&map);
 }
 
-static void the_map_counts_the_bytes_of_its_proposals(void **state)
+static void the_map_counts_the_bytes_of_its_proposals(void **)
 {
-    (void)state;
-    struct proposal_map map = {0};
+    struct proposal_map map = {};
     struct value *value = value_of("12345", 5);
 
     proposal_map_put(&map, 1, ballot, value);
     assert_int_equal(map.bytes, PROPOSAL_OVERHEAD + 6);
-    proposal_map_put(&map, 1, ballot, NULL);
+    proposal_map_put(&map, 1, ballot, nullptr);
     assert_int_equal(map.bytes, PROPOSAL_OVERHEAD);
 
     proposal_map_put(&map, 3, ballot, value);
@@ -60,12 +58,11 @@ static void the_map_counts_the_bytes_of_its_proposals(void **state)
 #define INSTANCES 4000
 
 /* Compares the map with a plain array, in random steps that leave holes. The ring wraps and grows often. */
-static void the_map_behaves_like_an_array(void **state)
+static void the_map_behaves_like_an_array(void **)
 {
-    (void)state;
     static struct value *model[INSTANCES + 1];
     struct random random = {7};
-    struct proposal_map map = {0};
+    struct proposal_map map = {};
     uint64_t forgotten = 0;
 
     while (forgotten < INSTANCES - 220) { /* a step looks up to 220 instances ahead */
@@ -82,15 +79,15 @@ static void the_map_behaves_like_an_array(void **state)
 
         for (uint64_t i = forgotten > 50 ? forgotten - 50 : 1; i <= forgotten + 160; i++) {
             const struct proposal *proposal = proposal_map_find(&map, i);
-            bool wanted = i > forgotten && model[i] != NULL;
-            assert_true((proposal != NULL) == wanted);
-            assert_true(proposal == NULL || (proposal->value == model[i] && proposal->instance == i));
+            bool wanted = i > forgotten && model[i] != nullptr;
+            assert_true((proposal != nullptr) == wanted);
+            assert_true(proposal == nullptr || (proposal->value == model[i] && proposal->instance == i));
         }
     }
 
     proposal_map_free(&map);
     for (size_t i = 0; i <= INSTANCES; i++) {
-        assert_true(model[i] == NULL || model[i]->references == 1);
+        assert_true(model[i] == nullptr || model[i]->references == 1);
         value_release(model[i]);
     }
 }

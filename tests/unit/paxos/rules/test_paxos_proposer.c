@@ -11,7 +11,7 @@ static void receive(struct proposer *proposer, enum paxos_type type, uint32_t fr
 {
     struct paxos_message *message = paxos_message_create(type, from, proposer->ballot, 0);
 
-    if (proposal != NULL) {
+    if (proposal != nullptr) {
         paxos_message_add(message, proposal->instance, proposal->ballot, proposal->value);
     }
     if (type == PAXOS_LIST_REPLY) {
@@ -28,8 +28,8 @@ static void receive(struct proposer *proposer, enum paxos_type type, uint32_t fr
 static void answer_list_request(struct proposer *proposer, struct paxos_actions *out)
 {
     assert_int_equal(first_sent(out, PAXOS_LIST_REQUEST)->from, three.id);
-    receive(proposer, PAXOS_LIST_REPLY, 1, NULL, out);
-    receive(proposer, PAXOS_LIST_REPLY, 3, NULL, out);
+    receive(proposer, PAXOS_LIST_REPLY, 1, nullptr, out);
+    receive(proposer, PAXOS_LIST_REPLY, 3, nullptr, out);
 }
 
 /* Lets time pass without a leader, until the proposer sends a Prepare. */
@@ -41,11 +41,10 @@ static void prepare(struct proposer *proposer, struct paxos_actions *out)
     assert_int_equal(proposer->phase, PROPOSER_PREPARES);
 }
 
-static void a_round_is_recorded_and_never_used_again(void **state)
+static void a_round_is_recorded_and_never_used_again(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     proposer_init(&proposer, &three);
     prepare(&proposer, &out);
@@ -61,11 +60,10 @@ static void a_round_is_recorded_and_never_used_again(void **state)
     proposer_free(&proposer);
 }
 
-static void a_leader_proposes_the_highest_accepted_value_and_fills_the_gap(void **state)
+static void a_leader_proposes_the_highest_accepted_value_and_fills_the_gap(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     struct value *low = value_of(1);
     struct value *high = value_of(2);
     const struct ballot old = {1, 1};
@@ -94,8 +92,8 @@ static void lead(struct proposer *proposer, struct paxos_actions *out)
 {
     proposer_init(proposer, &three);
     prepare(proposer, out);
-    receive(proposer, PAXOS_PROMISE, 1, NULL, out);
-    receive(proposer, PAXOS_PROMISE, 3, NULL, out);
+    receive(proposer, PAXOS_PROMISE, 1, nullptr, out);
+    receive(proposer, PAXOS_PROMISE, 3, nullptr, out);
     assert_int_equal(proposer->phase, PROPOSER_LEADS);
 }
 
@@ -108,7 +106,7 @@ static void submit(struct proposer *proposer, uint64_t timestamp, struct paxos_a
 static void receive_accepted(struct proposer *proposer, uint32_t from, uint64_t instance,
                              struct paxos_actions *out)
 {
-    receive(proposer, PAXOS_ACCEPTED, from, &(struct proposal){instance, proposer->ballot, NULL}, out);
+    receive(proposer, PAXOS_ACCEPTED, from, &(struct proposal){instance, proposer->ballot, nullptr}, out);
 }
 
 static void receive_confirmed(struct proposer *proposer, uint32_t from, uint64_t round,
@@ -123,11 +121,10 @@ static void receive_confirmed(struct proposer *proposer, uint32_t from, uint64_t
 }
 
 /* Each heartbeat retransmits the round that a read waits for. Answers to any of its copies count. */
-static void answers_may_take_longer_than_a_heartbeat(void **state)
+static void answers_may_take_longer_than_a_heartbeat(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     uint64_t now_ms = three.timeout_ms;
 
     lead(&proposer, &out);
@@ -156,11 +153,10 @@ static void answers_may_take_longer_than_a_heartbeat(void **state)
     proposer_free(&proposer);
 }
 
-static void commands_that_come_together_share_an_instance(void **state)
+static void commands_that_come_together_share_an_instance(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     lead(&proposer, &out);
     paxos_actions_clear(&out);
@@ -189,11 +185,10 @@ static void commands_that_come_together_share_an_instance(void **state)
     proposer_free(&proposer);
 }
 
-static void instances_are_decided_once_and_in_any_order(void **state)
+static void instances_are_decided_once_and_in_any_order(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     lead(&proposer, &out);
     for (uint64_t i = 1; i <= (uint64_t)2 * three.batch; i++) { /* these commands fill two instances */
@@ -221,11 +216,10 @@ static void instances_are_decided_once_and_in_any_order(void **state)
     proposer_free(&proposer);
 }
 
-static void an_instance_that_a_majority_has_forgotten_is_decided(void **state)
+static void an_instance_that_a_majority_has_forgotten_is_decided(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     lead(&proposer, &out);
     submit(&proposer, 1, &out);
@@ -243,11 +237,10 @@ static void an_instance_that_a_majority_has_forgotten_is_decided(void **state)
     proposer_free(&proposer);
 }
 
-static void a_deposed_leader_reports_unknown_outcomes(void **state)
+static void a_deposed_leader_reports_unknown_outcomes(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     lead(&proposer, &out);
     for (uint64_t i = 1; i <= (uint64_t)three.window * three.batch + 2; i++) {
@@ -273,12 +266,11 @@ static void a_deposed_leader_reports_unknown_outcomes(void **state)
     proposer_free(&proposer);
 }
 
-static void a_repeated_fetch_causes_only_one_new_election(void **state)
+static void a_repeated_fetch_causes_only_one_new_election(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
-    struct paxos_message *fetch = paxos_message_create(PAXOS_FETCH, 1, (struct ballot){0}, 1);
+    struct paxos_actions out = {};
+    struct paxos_message *fetch = paxos_message_create(PAXOS_FETCH, 1, (struct ballot){}, 1);
 
     lead(&proposer, &out);
     submit(&proposer, 1, &out);
@@ -288,8 +280,8 @@ static void a_repeated_fetch_causes_only_one_new_election(void **state)
 
     proposer_receive(&proposer, fetch, 0, &out);
     assert_int_equal(proposer.phase, PROPOSER_PREPARES);
-    receive(&proposer, PAXOS_PROMISE, 1, &(struct proposal){1, {1, 2}, NULL}, &out);
-    receive(&proposer, PAXOS_PROMISE, 2, &(struct proposal){1, {1, 2}, NULL}, &out);
+    receive(&proposer, PAXOS_PROMISE, 1, &(struct proposal){1, {1, 2}, nullptr}, &out);
+    receive(&proposer, PAXOS_PROMISE, 2, &(struct proposal){1, {1, 2}, nullptr}, &out);
     receive_accepted(&proposer, 1, 1, &out);
     receive_accepted(&proposer, 2, 1, &out);
     assert_int_equal(proposer.first, 2);
@@ -301,11 +293,10 @@ static void a_repeated_fetch_causes_only_one_new_election(void **state)
     proposer_free(&proposer);
 }
 
-static void an_implausible_round_is_ignored(void **state)
+static void an_implausible_round_is_ignored(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     const struct ballot far = {BALLOT_ROUND_MAX, 1};
 
     lead(&proposer, &out);
@@ -320,11 +311,10 @@ static void an_implausible_round_is_ignored(void **state)
 }
 
 /* A heartbeat claims that all instances before 1000 are decided, but no acceptor knows any of them. */
-static void a_leader_starts_over_if_no_acceptor_knows_its_first_instance(void **state)
+static void a_leader_starts_over_if_no_acceptor_knows_its_first_instance(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     struct paxos_message *beat = paxos_message_create(PAXOS_HEARTBEAT, 1, (struct ballot){3, 1}, 1000);
 
     proposer_init(&proposer, &three);
@@ -334,13 +324,13 @@ static void a_leader_starts_over_if_no_acceptor_knows_its_first_instance(void **
 
     prepare(&proposer, &out);
     assert_int_equal(first_sent(&out, PAXOS_PREPARE)->instance, 999);
-    receive(&proposer, PAXOS_PROMISE, 1, NULL, &out);
-    receive(&proposer, PAXOS_PROMISE, 2, NULL, &out);
+    receive(&proposer, PAXOS_PROMISE, 1, nullptr, &out);
+    receive(&proposer, PAXOS_PROMISE, 2, nullptr, &out);
     assert_int_equal(proposer.phase, PROPOSER_PREPARES);
     assert_int_equal(first_sent(&out, PAXOS_PREPARE)->instance, 1);
 
-    receive(&proposer, PAXOS_PROMISE, 1, NULL, &out);
-    receive(&proposer, PAXOS_PROMISE, 2, &(struct proposal){2, {1, 1}, NULL}, &out);
+    receive(&proposer, PAXOS_PROMISE, 1, nullptr, &out);
+    receive(&proposer, PAXOS_PROMISE, 2, &(struct proposal){2, {1, 1}, nullptr}, &out);
     assert_int_equal(proposer.phase, PROPOSER_LEADS);
     assert_int_equal(proposer.first, 1);
     assert_int_equal(proposer.next, 3);
@@ -349,11 +339,10 @@ static void a_leader_starts_over_if_no_acceptor_knows_its_first_instance(void **
 }
 
 /* Two proposers that cannot reach each other take the lead less and less often. */
-static void a_proposer_that_cannot_reach_its_rival_backs_off(void **state)
+static void a_proposer_that_cannot_reach_its_rival_backs_off(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     uint64_t before = 0;
 
     lead(&proposer, &out);
@@ -390,11 +379,10 @@ static void a_proposer_that_cannot_reach_its_rival_backs_off(void **state)
     proposer_free(&proposer);
 }
 
-static void a_jump_of_the_clock_counts_as_at_most_one_timeout(void **state)
+static void a_jump_of_the_clock_counts_as_at_most_one_timeout(void **)
 {
-    (void)state;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     proposer_init(&proposer, &three);
     proposer_tick(&proposer, UINT64_MAX / 2, 0, &out);
@@ -406,18 +394,17 @@ static void a_jump_of_the_clock_counts_as_at_most_one_timeout(void **state)
     proposer_free(&proposer);
 }
 
-static void a_leader_sends_adopted_instances_one_window_at_a_time(void **state)
+static void a_leader_sends_adopted_instances_one_window_at_a_time(void **)
 {
-    (void)state;
     const uint64_t window = (uint64_t)three.window * PAXOS_FETCH_MAX;
     struct proposer proposer;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     size_t sent = 0;
 
     proposer_init(&proposer, &three);
     prepare(&proposer, &out);
-    receive(&proposer, PAXOS_PROMISE, 1, &(struct proposal){3 * window, {1, 1}, NULL}, &out);
-    receive(&proposer, PAXOS_PROMISE, 3, NULL, &out);
+    receive(&proposer, PAXOS_PROMISE, 1, &(struct proposal){3 * window, {1, 1}, nullptr}, &out);
+    receive(&proposer, PAXOS_PROMISE, 3, nullptr, &out);
     for (size_t i = 0; i < out.count; i++) {
         sent += out.items[i].type == PAXOS_SEND ? out.items[i].message->count : 0;
     }

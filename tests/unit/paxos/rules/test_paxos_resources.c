@@ -21,17 +21,16 @@ static const char *names_after(const struct resources *resources, uint64_t versi
 
     names[0] = '\0';
     for (const struct resource *resource = resources_after(resources, version, text_of(name));
-         resource != NULL; resource = resource->next) {
+         resource != nullptr; resource = resource->next) {
         length += (size_t)snprintf(names + length, sizeof names - length, "%s%.*s", length > 0 ? "-" : "",
                                    (int)resource->name.length, resource->name.bytes);
     }
     return names;
 }
 
-static void a_rewritten_resource_moves_to_the_end(void **state)
+static void a_rewritten_resource_moves_to_the_end(void **)
 {
-    (void)state;
-    struct resources resources = {0};
+    struct resources resources = {};
 
     assert_string_equal(names_after(&resources, 0, ""), "");
     write_one(&resources, "a", 1);
@@ -49,10 +48,9 @@ static void a_rewritten_resource_moves_to_the_end(void **state)
     resources_free(&resources);
 }
 
-static void a_page_continues_after_a_resource_or_its_version(void **state)
+static void a_page_continues_after_a_resource_or_its_version(void **)
 {
-    (void)state;
-    struct resources resources = {0};
+    struct resources resources = {};
 
     write_one(&resources, "a", 1);
     write_one(&resources, "b", 2);
@@ -66,10 +64,9 @@ static void a_page_continues_after_a_resource_or_its_version(void **state)
     resources_free(&resources);
 }
 
-static void an_older_version_changes_nothing(void **state)
+static void an_older_version_changes_nothing(void **)
 {
-    (void)state;
-    struct resources resources = {0};
+    struct resources resources = {};
 
     write_one(&resources, "a", 5);
     write_one(&resources, "a", 5);
@@ -82,10 +79,9 @@ static void an_older_version_changes_nothing(void **state)
     resources_free(&resources);
 }
 
-static void thousands_of_resources_are_found_with_their_last_version(void **state)
+static void thousands_of_resources_are_found_with_their_last_version(void **)
 {
-    (void)state;
-    struct resources resources = {0};
+    struct resources resources = {};
     char name[16];
 
     for (uint64_t i = 1; i <= 10000; i++) {

@@ -26,14 +26,13 @@ static void receive_request(struct acceptor *acceptor, enum paxos_type type, str
     paxos_message_release(message);
 }
 
-static void an_acceptor_records_before_it_answers(void **state)
+static void an_acceptor_records_before_it_answers(void **)
 {
-    (void)state;
     struct acceptor acceptor;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     begin_acceptor(&acceptor);
-    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){1, 1}, 1, NULL, &out);
+    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){1, 1}, 1, nullptr, &out);
     assert_int_equal(out.items[0].type, PAXOS_RECORD);
     assert_int_equal(out.items[0].record.type, RECORD_PROMISE);
     assert_non_null(first_sent(&out, PAXOS_PROMISE));
@@ -41,16 +40,15 @@ static void an_acceptor_records_before_it_answers(void **state)
     acceptor_free(&acceptor);
 }
 
-static void a_restored_acceptor_refuses_ballots_below_its_promise(void **state)
+static void a_restored_acceptor_refuses_ballots_below_its_promise(void **)
 {
-    (void)state;
     struct acceptor acceptor;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     const struct paxos_record promise = {.type = RECORD_PROMISE, .ballot = {3, 1}};
 
     begin_acceptor(&acceptor);
     acceptor_restore(&acceptor, &promise);
-    receive_request(&acceptor, PAXOS_ACCEPT, (struct ballot){2, 5}, 1, NULL, &out);
+    receive_request(&acceptor, PAXOS_ACCEPT, (struct ballot){2, 5}, 1, nullptr, &out);
     assert_int_equal(first_sent(&out, PAXOS_NACK)->ballot.round, 3);
     assert_int_equal(out.count, 1);
     paxos_actions_free(&out);
@@ -59,12 +57,11 @@ static void a_restored_acceptor_refuses_ballots_below_its_promise(void **state)
 
 /* Only a request without a member list may repeat a Prepare. A proposer that repeats one shares its number
  * with another. */
-static void a_ballot_is_promised_to_one_proposer(void **state)
+static void a_ballot_is_promised_to_one_proposer(void **)
 {
-    (void)state;
     const uint32_t identities[] = {IDENTITY};
     struct acceptor acceptor;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     struct paxos_message *prepare = paxos_message_create(PAXOS_PREPARE, 1, (struct ballot){1, 1}, 1);
 
     begin_acceptor(&acceptor);
@@ -81,16 +78,15 @@ static void a_ballot_is_promised_to_one_proposer(void **state)
     acceptor_free(&acceptor);
 }
 
-static void a_promise_contains_the_accepted_values(void **state)
+static void a_promise_contains_the_accepted_values(void **)
 {
-    (void)state;
     struct acceptor acceptor;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     struct value *value = value_of(1);
 
     begin_acceptor(&acceptor);
     receive_request(&acceptor, PAXOS_ACCEPT, (struct ballot){2, 5}, 4, value, &out);
-    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){3, 1}, 1, NULL, &out);
+    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){3, 1}, 1, nullptr, &out);
     const struct paxos_message *promise = first_sent(&out, PAXOS_PROMISE);
     assert_int_equal(promise->count, 1);
     assert_int_equal(promise->proposals[0].instance, 4);
@@ -102,16 +98,15 @@ static void a_promise_contains_the_accepted_values(void **state)
 }
 
 /* The acceptor accepts no value, but it answers. So the ballot must be on its disk first. */
-static void an_accept_for_a_forgotten_instance_is_recorded_as_a_promise(void **state)
+static void an_accept_for_a_forgotten_instance_is_recorded_as_a_promise(void **)
 {
-    (void)state;
     struct acceptor acceptor;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     const struct paxos_record forget = {.type = RECORD_FORGET, .instance = 5};
 
     begin_acceptor(&acceptor);
     acceptor_restore(&acceptor, &forget);
-    receive_request(&acceptor, PAXOS_ACCEPT, (struct ballot){2, 5}, 4, NULL, &out);
+    receive_request(&acceptor, PAXOS_ACCEPT, (struct ballot){2, 5}, 4, nullptr, &out);
     assert_int_equal(out.items[0].type, PAXOS_RECORD);
     assert_int_equal(out.items[0].record.type, RECORD_PROMISE);
     assert_int_equal(out.items[0].record.ballot.round, 2);
@@ -120,24 +115,23 @@ static void an_accept_for_a_forgotten_instance_is_recorded_as_a_promise(void **s
     acceptor_free(&acceptor);
 }
 
-static void ballots_and_instances_out_of_bounds_are_ignored(void **state)
+static void ballots_and_instances_out_of_bounds_are_ignored(void **)
 {
-    (void)state;
     struct acceptor acceptor;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     begin_acceptor(&acceptor);
-    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){UINT64_MAX, 1}, 1, NULL, &out);
+    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){UINT64_MAX, 1}, 1, nullptr, &out);
     assert_int_equal(out.count, 0);
 
-    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){BALLOT_ROUND_MAX, 1}, 1, NULL, &out);
+    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){BALLOT_ROUND_MAX, 1}, 1, nullptr, &out);
     assert_int_equal(out.count, 0);
-    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){1, UINT32_MAX}, 1, NULL, &out);
+    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){1, UINT32_MAX}, 1, nullptr, &out);
     assert_int_equal(out.count, 0);
 
-    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){1, 1}, UINT64_MAX, NULL, &out);
+    receive_request(&acceptor, PAXOS_PREPARE, (struct ballot){1, 1}, UINT64_MAX, nullptr, &out);
     assert_int_equal(out.count, 0);
-    receive_request(&acceptor, PAXOS_ACCEPT, (struct ballot){1, 1}, PAXOS_INSTANCE_MAX, NULL, &out);
+    receive_request(&acceptor, PAXOS_ACCEPT, (struct ballot){1, 1}, PAXOS_INSTANCE_MAX, nullptr, &out);
     assert_int_equal(acceptor.accepted.count, 0);
     paxos_actions_free(&out);
     acceptor_free(&acceptor);
@@ -158,11 +152,10 @@ static void receive_vote(struct learner *learner, uint32_t acceptor, uint64_t ro
     paxos_message_release(message);
 }
 
-static void a_learner_applies_only_a_majority_of_one_ballot_without_a_gap(void **state)
+static void a_learner_applies_only_a_majority_of_one_ballot_without_a_gap(void **)
 {
-    (void)state;
     struct learner learner;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     struct value *value = value_of(1);
 
     learner_init(&learner, OWN_ID, ACCEPTORS);
@@ -189,13 +182,12 @@ static void a_learner_applies_only_a_majority_of_one_ballot_without_a_gap(void *
 }
 
 /* Large values far ahead do not fill the learner's memory; near ones are still counted. */
-static void a_learners_memory_is_bounded(void **state)
+static void a_learners_memory_is_bounded(void **)
 {
-    (void)state;
     static char bytes[1024 * 1024];
     const struct client_command command = {.bytes = bytes, .length = sizeof bytes};
     struct learner learner;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
     struct value *large = value_create(&command, 1);
 
     learner_init(&learner, OWN_ID, ACCEPTORS);
@@ -210,7 +202,7 @@ static void a_learners_memory_is_bounded(void **state)
     receive_vote(&learner, 2, 2, large, 1, &out);
     assert_int_equal(learner.applied, 1);
     paxos_actions_clear(&out);
-    assert_true(learner_install(&learner, 2 * PAXOS_FETCH_MAX, &(struct sessions){0}));
+    assert_true(learner_install(&learner, 2 * PAXOS_FETCH_MAX, &(struct sessions){}));
     assert_int_equal(learner.tallies.bytes, 0);
     assert_int_equal(large->references, 1);
     value_release(large);
@@ -226,12 +218,12 @@ static unsigned count_fetches(struct learner *learner, enum paxos_to to, uint32_
     unsigned count = 0;
 
     for (unsigned tick = 0; tick < 50; tick++) {
-        struct paxos_actions out = {0};
+        struct paxos_actions out = {};
         for (uint32_t from = 1; from <= answering; from++) {
             struct paxos_message *answer =
                 paxos_message_create(PAXOS_ACCEPTED, from, (struct ballot){1, 1}, 0);
             if (from == 1) {
-                paxos_message_add(answer, instance, answer->ballot, NULL);
+                paxos_message_add(answer, instance, answer->ballot, nullptr);
             }
             learner_receive(learner, answer, &out);
             paxos_message_release(answer);
@@ -246,13 +238,12 @@ static unsigned count_fetches(struct learner *learner, enum paxos_to to, uint32_
 }
 
 /* A fetch makes the leader start a new election, so its clients learn that their writes may be lost. */
-static void a_learner_asks_the_leader_only_if_an_election_would_help(void **state)
+static void a_learner_asks_the_leader_only_if_an_election_would_help(void **)
 {
-    (void)state;
     struct paxos_message *beat = paxos_message_create(PAXOS_HEARTBEAT, 1, (struct ballot){1, 1}, 9);
     struct paxos_message *forgotten = paxos_message_create(PAXOS_ACCEPTED, 1, (struct ballot){1, 1}, 5);
     struct learner learner;
-    struct paxos_actions out = {0};
+    struct paxos_actions out = {};
 
     learner_init(&learner, OWN_ID, ACCEPTORS);
     learner_receive(&learner, beat, &out);

@@ -4,10 +4,9 @@
 
 #include "tests/unit/unit.h"
 
-static void a_command_is_known_once_it_was_noted(void **state)
+static void a_command_is_known_once_it_was_noted(void **)
 {
-    (void)state;
-    struct sessions sessions = {0};
+    struct sessions sessions = {};
 
     assert_true(sessions_note(&sessions, 7, 100));
     assert_false(sessions_note(&sessions, 7, 100));
@@ -21,10 +20,9 @@ static void a_command_is_known_once_it_was_noted(void **state)
 }
 
 /* The table keeps its commands each time that it grows. */
-static void exactly_the_last_commands_are_known(void **state)
+static void exactly_the_last_commands_are_known(void **)
 {
-    (void)state;
-    struct sessions sessions = {0};
+    struct sessions sessions = {};
 
     for (uint64_t i = 1; i <= SESSIONS_MAX; i++) {
         assert_true(sessions_note(&sessions, i % 5, i));
@@ -44,11 +42,10 @@ static void exactly_the_last_commands_are_known(void **state)
 }
 
 /* Sessions that are read from disk continue like those of a learner that never stopped. */
-static void restored_sessions_continue_like_the_original(void **state)
+static void restored_sessions_continue_like_the_original(void **)
 {
-    (void)state;
-    struct sessions first = {0};
-    struct sessions second = {0};
+    struct sessions first = {};
+    struct sessions second = {};
 
     for (uint64_t i = 1; i <= SESSIONS_MAX + 777; i++) {
         sessions_note(&first, i, i);
@@ -68,11 +65,10 @@ static void restored_sessions_continue_like_the_original(void **state)
     sessions_free(&second);
 }
 
-static void a_copy_is_independent_of_its_original(void **state)
+static void a_copy_is_independent_of_its_original(void **)
 {
-    (void)state;
-    struct sessions sessions = {0};
-    struct sessions copy = {0};
+    struct sessions sessions = {};
+    struct sessions copy = {};
 
     sessions_note(&sessions, 1, 1);
     sessions_copy(&copy, &sessions);

@@ -33,7 +33,7 @@ static void start_coordinator(struct cluster *cluster, uint64_t finished)
 static void start_cluster(struct cluster *cluster)
 {
     for (unsigned i = 0; i < 3; i++) {
-        cluster->stores[i] = (struct store){0};
+        cluster->stores[i] = (struct store){};
     }
     start_coordinator(cluster, 0);
 }
@@ -74,12 +74,11 @@ static void synchronize(struct store *store, const struct resource *write)
 static void expect_version(const struct cluster *cluster, unsigned store, uint64_t version)
 {
     const struct resource *resource = resources_find(&cluster->stores[store - 1].resources, TEXT("x"));
-    assert_int_equal(resource == NULL ? 0 : resource->version, version);
+    assert_int_equal(resource == nullptr ? 0 : resource->version, version);
 }
 
-static void a_write_reaches_all_stores(void **state)
+static void a_write_reaches_all_stores(void **)
 {
-    (void)state;
     struct cluster cluster;
 
     start_cluster(&cluster);
@@ -97,9 +96,8 @@ static void a_write_reaches_all_stores(void **state)
 }
 
 /* Failures 1 and 2: a store dies before the write, or before it answers "ready". */
-static void a_store_that_fails_before_it_is_ready_is_left_out_and_synchronises(void **state)
+static void a_store_that_fails_before_it_is_ready_is_left_out_and_synchronises(void **)
 {
-    (void)state;
     struct cluster cluster;
 
     start_cluster(&cluster);
@@ -124,9 +122,8 @@ static void a_store_that_fails_before_it_is_ready_is_left_out_and_synchronises(v
 }
 
 /* Failure 3: a store dies after it has answered "ready". */
-static void a_store_that_fails_after_it_was_ready_asks_for_the_outcome(void **state)
+static void a_store_that_fails_after_it_was_ready_asks_for_the_outcome(void **)
 {
-    (void)state;
     struct cluster cluster;
 
     start_cluster(&cluster);
@@ -147,9 +144,8 @@ static void a_store_that_fails_after_it_was_ready_asks_for_the_outcome(void **st
     free_cluster(&cluster);
 }
 
-static void a_new_coordinator_finishes_a_prepared_write(void **state)
+static void a_new_coordinator_finishes_a_prepared_write(void **)
 {
-    (void)state;
     struct cluster cluster;
 
     start_cluster(&cluster);
@@ -170,9 +166,8 @@ static void a_new_coordinator_finishes_a_prepared_write(void **state)
 }
 
 /* The learner has applied more writes than it had sent to the stores. */
-static void a_new_coordinator_admits_only_stores_that_are_up_to_date(void **state)
+static void a_new_coordinator_admits_only_stores_that_are_up_to_date(void **)
 {
-    (void)state;
     struct cluster cluster;
 
     start_cluster(&cluster);
@@ -194,9 +189,8 @@ static void a_new_coordinator_admits_only_stores_that_are_up_to_date(void **stat
     free_cluster(&cluster);
 }
 
-static void a_store_that_catches_up_is_waited_for_once(void **state)
+static void a_store_that_catches_up_is_waited_for_once(void **)
 {
-    (void)state;
     struct coordinator coordinator;
 
     coordinator_init(&coordinator, 3, 0, TIMEOUT);
@@ -212,9 +206,8 @@ static void a_store_that_catches_up_is_waited_for_once(void **state)
 }
 
 /* After a long partition, the first store to answer does not cause the others to be left out. */
-static void no_store_is_left_out_while_none_answered(void **state)
+static void no_store_is_left_out_while_none_answered(void **)
 {
-    (void)state;
     struct cluster cluster;
 
     start_cluster(&cluster);
@@ -228,10 +221,9 @@ static void no_store_is_left_out_while_none_answered(void **state)
     free_cluster(&cluster);
 }
 
-static void late_and_repeated_messages_change_nothing(void **state)
+static void late_and_repeated_messages_change_nothing(void **)
 {
-    (void)state;
-    struct store store = {0};
+    struct store store = {};
 
     assert_int_equal(store_commit(&store, TEXT("x"), 1), STORE_UNKNOWN);
     assert_int_equal(store_prepare(&store, &first, 0), STORE_READY);
@@ -250,10 +242,9 @@ static void late_and_repeated_messages_change_nothing(void **state)
 }
 
 /* Two learners drive the same writes, and one of them may already have prepared a later write. */
-static void writes_of_one_resource_may_wait_together(void **state)
+static void writes_of_one_resource_may_wait_together(void **)
 {
-    (void)state;
-    struct store store = {0};
+    struct store store = {};
 
     assert_int_equal(store_prepare(&store, &second, 5), STORE_READY);
     assert_int_equal(store_prepare(&store, &first, 7), STORE_READY);
@@ -271,10 +262,9 @@ static void writes_of_one_resource_may_wait_together(void **state)
     store_free(&store);
 }
 
-static void a_store_notices_a_missed_batch(void **state)
+static void a_store_notices_a_missed_batch(void **)
 {
-    (void)state;
-    struct store store = {0};
+    struct store store = {};
 
     assert_true(store_follows(&store, 1));
     assert_false(store_follows(&store, 2));
@@ -291,10 +281,9 @@ static void a_store_notices_a_missed_batch(void **state)
     store_free(&store);
 }
 
-static void the_number_of_pending_writes_is_bounded(void **state)
+static void the_number_of_pending_writes_is_bounded(void **)
 {
-    (void)state;
-    struct store store = {0};
+    struct store store = {};
     struct resource write = {.name = {"x", 1}, .data = {"a", 1}};
 
     for (write.version = 1; write.version <= STORE_PENDING_MAX; write.version++) {

@@ -34,7 +34,7 @@ static void write_disks(struct change_disk *disks, size_t count, const struct ac
 {
     for (unsigned turn = 0; turn <= SUCCESSION_TURNS; turn++) {
         for (size_t i = 0; i < count && written > 0; i++) {
-            struct paxos_actions out = {0};
+            struct paxos_actions out = {};
             if (succession_turn(&disks[i]) != turn) {
                 continue;
             }
@@ -140,9 +140,8 @@ static void change_twice(const struct change *change, struct membership members,
     value_release(older);
 }
 
-static void new_members_have_all_that_was_decided(void **state)
+static void new_members_have_all_that_was_decided(void **)
 {
-    (void)state;
     const struct change changes[] = {
         {.before = 3, .added = 2},
         {.before = 5, .leave = members_bit(2) | members_bit(3) | members_bit(4) | members_bit(5)},
@@ -150,7 +149,7 @@ static void new_members_have_all_that_was_decided(void **state)
         {.before = 3, .leave = members_bit(1) | members_bit(2) | members_bit(3), .added = 3},
         {.before = 5, .leave = members_bit(3), .added = 1},
     };
-    const struct membership no_list = {0};
+    const struct membership no_list = {};
 
     for (size_t i = 0; i < COUNT_OF(changes); i++) {
         const struct change *change = &changes[i];
@@ -173,7 +172,7 @@ static void expect_at_most_one_majority(unsigned before, unsigned after, size_t 
     size_t foreign;
 
     make_disks(disks, count, &members);
-    store_vote(&disks[0].acceptor, 1, 1, NULL);
+    store_vote(&disks[0].acceptor, 1, 1, nullptr);
     for (size_t i = after; i < count; i++) {
         disks[i].stays = false;
     }
@@ -195,9 +194,8 @@ static void expect_at_most_one_majority(unsigned before, unsigned after, size_t 
     free_disks(disks, count);
 }
 
-static void the_old_and_the_new_list_never_both_have_a_majority(void **state)
+static void the_old_and_the_new_list_never_both_have_a_majority(void **)
 {
-    (void)state;
     for (unsigned before = 1; before <= 5; before++) {
         for (unsigned after = 1; after <= 5; after++) {
             for (size_t written = 0; written <= before || written <= after; written++) {
@@ -209,27 +207,26 @@ static void the_old_and_the_new_list_never_both_have_a_majority(void **state)
 
 /* ---- refusals ---- */
 
-static void too_few_foreign_or_empty_disks_are_refused(void **state)
+static void too_few_foreign_or_empty_disks_are_refused(void **)
 {
-    (void)state;
     const struct membership members = membership_of(1, identities, 3);
     struct change_disk disks[DISKS_MAX];
     struct acceptor merged;
     size_t foreign = 0;
 
     make_disks(disks, 1, &members);
-    store_vote(&disks[0].acceptor, 1, 1, NULL);
+    store_vote(&disks[0].acceptor, 1, 1, nullptr);
     assert_int_equal(succession_judge(disks, 1, &merged, &foreign), SUCCESSION_FEW);
     free_disks(disks, 1);
 
     make_disks(disks, 4, &members);
-    store_vote(&disks[0].acceptor, 1, 1, NULL);
-    store_vote(&disks[3].acceptor, 1, 1, NULL); /* this disk belongs to another cluster */
+    store_vote(&disks[0].acceptor, 1, 1, nullptr);
+    store_vote(&disks[3].acceptor, 1, 1, nullptr); /* this disk belongs to another cluster */
     assert_int_equal(succession_judge(disks, 4, &merged, &foreign), SUCCESSION_FOREIGN);
     assert_int_equal(foreign, 3);
     free_disks(disks, 4);
 
-    make_disks(disks, 3, &(struct membership){0});
+    make_disks(disks, 3, &(struct membership){});
     assert_int_equal(succession_judge(disks, 3, &merged, &foreign), SUCCESSION_EMPTY);
     free_disks(disks, 3);
 }

@@ -7,12 +7,12 @@
 
 static void read_object(struct json_object *object, const char *json)
 {
-    assert_int_equal(json_object_read(object, text_of(json), NULL), 0);
+    assert_int_equal(json_object_read(object, text_of(json), nullptr), 0);
 }
 
 static int read_writes(struct writes *writes, const char *json, bool with_data, struct error *error)
 {
-    struct json_object object = {0};
+    struct json_object object = {};
 
     read_object(&object, json);
     int code = writes_read(writes, &object, with_data, error);
@@ -22,11 +22,10 @@ static int read_writes(struct writes *writes, const char *json, bool with_data, 
 
 /* ---- fields ---- */
 
-static void an_array_yields_its_items_of_any_type(void **state)
+static void an_array_yields_its_items_of_any_type(void **)
 {
-    (void)state;
     static const char *const wanted[] = {"[1,[2,{\"a\":\"]\"}]]", "\"a\\\\\\\",b\"", "{}", "-1.5e3", "null"};
-    struct json_object object = {0};
+    struct json_object object = {};
     struct json_scan items;
     struct text item;
     struct error error;
@@ -49,12 +48,11 @@ static void an_array_yields_its_items_of_any_type(void **state)
     json_object_free(&object);
 }
 
-static void a_number_is_whole_and_has_at_most_64_bits(void **state)
+static void a_number_is_whole_and_has_at_most_64_bits(void **)
 {
     static const char *const bad[] = {"-1", "01", "1.0", "1e3", "18446744073709551616", "", "x"};
     uint64_t number = 5;
 
-    (void)state;
     assert_true(field_item_number(TEXT("18446744073709551615"), &number));
     assert_true(number == UINT64_MAX);
     assert_true(field_item_number(TEXT("0"), &number));
@@ -66,13 +64,12 @@ static void a_number_is_whole_and_has_at_most_64_bits(void **state)
 
 /* ---- writes ---- */
 
-static void a_batch_has_its_range_and_its_writes(void **state)
+static void a_batch_has_its_range_and_its_writes(void **)
 {
-    (void)state;
     const char *batch = "{\"first\":2,\"last\":4,\"writes\":["
                         "{\"number\":3,\"resource\":\"x\",\"data\":{\"a\":[1,\"],{\\\"\"]},\"timestamp\":5},"
                         "{\"number\":4,\"resource\":\"\\u00e9\",\"data\":null}]}";
-    struct writes writes = {0};
+    struct writes writes = {};
     struct error error;
 
     assert_int_equal(read_writes(&writes, batch, true, &error), 0);
@@ -90,11 +87,10 @@ static void a_batch_has_its_range_and_its_writes(void **state)
     writes_free(&writes);
 }
 
-static void the_short_form_is_one_write(void **state)
+static void the_short_form_is_one_write(void **)
 {
-    (void)state;
     const char *without_data = "{\"number\":7,\"resource\":\"x\"}";
-    struct writes writes = {0};
+    struct writes writes = {};
     struct error error;
 
     assert_int_equal(read_writes(&writes, without_data, false, &error), 0);
@@ -107,14 +103,13 @@ static void the_short_form_is_one_write(void **state)
     writes_free(&writes);
 }
 
-static void timestamps_become_milliseconds(void **state)
+static void timestamps_become_milliseconds(void **)
 {
     struct paxos_operation native = {.timestamp = TEXT("1763689000250")};
     struct paxos_operation message = {.timestamp = TEXT("1763689000.25"), .message_uuid = TEXT("5f1d")};
     struct paxos_operation negative = {.timestamp = TEXT("-1")};
     struct paxos_operation huge = {.timestamp = TEXT("1e300")};
 
-    (void)state;
     assert_int_equal(learner_state_timestamp(&native), 1763689000250);
     assert_int_equal(learner_state_timestamp(&message), 1763689000250);
     assert_int_equal(learner_state_timestamp(&negative), 0);
@@ -123,13 +118,12 @@ static void timestamps_become_milliseconds(void **state)
 
 /* ---- reads ---- */
 
-static void several_reads_are_answered_in_their_order(void **state)
+static void several_reads_are_answered_in_their_order(void **)
 {
-    (void)state;
-    struct resources resources = {0};
-    struct json_object question = {0};
-    struct json_object item = {0};
-    struct buffer out = {0};
+    struct resources resources = {};
+    struct json_object question = {};
+    struct json_object item = {};
+    struct buffer out = {};
     struct error error;
 
     resources_set(&resources, &(struct resource){TEXT("b"), TEXT("[1]"), 1, 10});

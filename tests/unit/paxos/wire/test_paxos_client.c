@@ -12,12 +12,11 @@ static const struct uuid some_uuid = {"5f1d7a70-9f0d-4a43-bb2b-0f2f7a8b9d10"};
 
 /* ---- requests ---- */
 
-static void a_client_never_repeats_a_timestamp(void **state)
+static void a_client_never_repeats_a_timestamp(void **)
 {
-    (void)state;
     struct client_identity identity;
     const struct client_operation operation = {.operation = TEXT("PRINT")};
-    struct buffer out = {0};
+    struct buffer out = {};
 
     client_identity_init(&identity, "client-1", &some_uuid);
     client_operation_write(&out, &identity, &operation, 1000);
@@ -33,21 +32,20 @@ static void a_client_never_repeats_a_timestamp(void **state)
     buffer_free(&out);
 }
 
-static void an_operation_is_forwarded_with_the_clients_identity(void **state)
+static void an_operation_is_forwarded_with_the_clients_identity(void **)
 {
-    (void)state;
     const struct text json =
         TEXT("{\"operation\":\"s\\\"t\",\"resource\":[7],\"data\":{\"b\":1,\"a\":null}}");
-    struct json_object object = {0};
-    struct buffer scratch = {0};
-    struct buffer out = {0};
+    struct json_object object = {};
+    struct buffer scratch = {};
+    struct buffer out = {};
     struct client_identity identity;
     struct client_operation operation;
 
     client_identity_init(&identity, "c", &some_uuid);
     identity.notify = "c:8080";
-    assert_int_equal(json_object_read(&object, json, NULL), 0);
-    assert_int_equal(client_operation_read(&operation, &object, &scratch, NULL), 0);
+    assert_int_equal(json_object_read(&object, json, nullptr), 0);
+    assert_int_equal(client_operation_read(&operation, &object, &scratch, nullptr), 0);
     assert_string_equal(client_operation_path(&operation), "/propose?wait=decided");
 
     client_operation_write(&out, &identity, &operation, 7);
@@ -59,9 +57,8 @@ static void an_operation_is_forwarded_with_the_clients_identity(void **state)
     buffer_free(&out);
 }
 
-static void a_wrong_operation_is_refused(void **state)
+static void a_wrong_operation_is_refused(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         int code;
@@ -70,13 +67,13 @@ static void a_wrong_operation_is_refused(void **state)
                  {"{\"operation\":[\"SET\"]}", ERROR_FIELD_TYPE},
                  {"{\"operation\":\"GET\",\"stale\":1}", ERROR_FIELD_TYPE},
                  {"{\"operation\":\"GET\",\"stale\":\"true\"}", ERROR_FIELD_TYPE}};
-    struct json_object object = {0};
-    struct buffer scratch = {0};
+    struct json_object object = {};
+    struct buffer scratch = {};
     struct client_operation operation;
 
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
-        assert_int_equal(json_object_read(&object, text_of(cases[i].text), NULL), 0);
-        assert_int_equal(client_operation_read(&operation, &object, &scratch, NULL), cases[i].code);
+        assert_int_equal(json_object_read(&object, text_of(cases[i].text), nullptr), 0);
+        assert_int_equal(client_operation_read(&operation, &object, &scratch, nullptr), cases[i].code);
     }
     json_object_free(&object);
     buffer_free(&scratch);
@@ -87,8 +84,8 @@ static void a_wrong_operation_is_refused(void **state)
 static void check_result(const struct cluster_answer *result, enum answer_form form, bool succeeded,
                          struct text wanted)
 {
-    struct buffer out = {0};
-    struct json_object object = {0};
+    struct buffer out = {};
+    struct json_object object = {};
 
     assert_int_equal(client_answer_write(&out, result, form, &object), succeeded);
     assert_text_equal(buffer_text(&out), wanted);
@@ -96,9 +93,8 @@ static void check_result(const struct cluster_answer *result, enum answer_form f
     json_object_free(&object);
 }
 
-static void a_result_has_the_answer_or_the_error_and_the_attempts(void **state)
+static void a_result_has_the_answer_or_the_error_and_the_attempts(void **)
 {
-    (void)state;
     const struct cluster_answer decided = {.status = 200,
                                            .body = TEXT("{\"value\": {\"b\":1, \"a\":2}, \"instanceId\":9}"),
                                            .proposer = "p:1",
@@ -125,11 +121,10 @@ static void a_result_has_the_answer_or_the_error_and_the_attempts(void **state)
 }
 
 /* A long value is cut between two characters, and becomes a string. */
-static void long_values_are_cut(void **state)
+static void long_values_are_cut(void **)
 {
-    (void)state;
-    struct buffer json = {0};
-    struct buffer out = {0};
+    struct buffer json = {};
+    struct buffer out = {};
 
     buffer_add_string(&json, "[\"");
     while (json.length < CLIENT_SHORT_MAX - 1) {
@@ -152,16 +147,15 @@ static void long_values_are_cut(void **state)
 static void check_history(const struct client_history *history, uint64_t after, size_t most,
                           const char *wanted)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
 
     document_write(&out, client_history_page(history, after, most));
     assert_text_equal(buffer_text(&out), text_of(wanted));
     buffer_free(&out);
 }
 
-static void a_history_returns_only_newer_items(void **state)
+static void a_history_returns_only_newer_items(void **)
 {
-    (void)state;
     static struct client_history history;
     char number[24];
 
@@ -180,9 +174,8 @@ static void a_history_returns_only_newer_items(void **state)
 
 /* ---- latencies ---- */
 
-static void percentiles_are_at_most_one_part_in_32_too_low(void **state)
+static void percentiles_are_at_most_one_part_in_32_too_low(void **)
 {
-    (void)state;
     static struct latency_histogram latencies;
 
     assert_int_equal(latencies_percentile(&latencies, 50), 0);
@@ -201,12 +194,11 @@ static void percentiles_are_at_most_one_part_in_32_too_low(void **state)
     assert_true(latencies_percentile(&latencies, 100) > 3600000000);
 }
 
-static void short_times_are_exact(void **state)
+static void short_times_are_exact(void **)
 {
-    (void)state;
     for (uint64_t us = 0; us < 2 * LATENCY_STEPS; us++) {
         static struct latency_histogram latencies;
-        latencies = (struct latency_histogram){0};
+        latencies = (struct latency_histogram){};
         latencies_add(&latencies, us);
         assert_int_equal(latencies_percentile(&latencies, 50), us);
     }

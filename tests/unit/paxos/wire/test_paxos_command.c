@@ -15,7 +15,7 @@ struct reading {
 
 static int read_text(struct reading *reading, struct text json)
 {
-    reading->error = (struct error){0};
+    reading->error = (struct error){};
     assert_int_equal(json_object_read(&reading->reader.object, json, &reading->error), 0);
     return command_json_read(&reading->reader, json, &reading->error);
 }
@@ -29,8 +29,8 @@ static void free_reading(struct reading *reading)
 /* Checks that the canonical form is `wanted`, and that reading it again does not change it. */
 static void assert_canonical(const char *json, const char *wanted)
 {
-    struct reading first = {0};
-    struct reading second = {0};
+    struct reading first = {};
+    struct reading second = {};
 
     if (read_text(&first, text_of(json)) != 0) {
         fail_msg("%s: %s", json, first.error.text);
@@ -45,9 +45,8 @@ static void assert_canonical(const char *json, const char *wanted)
     free_reading(&second);
 }
 
-static void both_forms_of_a_command_have_a_canonical_form(void **state)
+static void both_forms_of_a_command_have_a_canonical_form(void **)
 {
-    (void)state;
     assert_canonical(
         "{\"operation\":\"write\", \"resource\":\"x\",\"data\":{\"b\":1, \"a\":null},"
         "\"timestamp\":17,\"clientId\":\"c\",\"more\":[]}",
@@ -71,7 +70,7 @@ static void both_forms_of_a_command_have_a_canonical_form(void **state)
 
 static struct client_command identity_of(const char *json)
 {
-    struct reading reading = {0};
+    struct reading reading = {};
 
     assert_int_equal(read_text(&reading, text_of(json)), 0);
     struct client_command command = reading.reader.command;
@@ -93,9 +92,8 @@ static bool have_same_identity(const char *a, const char *b)
 #define MESSAGE(key, uuid)                                                                                   \
     "{\"command_type\":\"SET\",\"key\":" key ",\"value\":1,\"sender_id\":\"a\",\"message_uuid\":\"" uuid "\"}"
 
-static void a_command_is_identified_by_client_and_timestamp_or_by_uuid(void **state)
+static void a_command_is_identified_by_client_and_timestamp_or_by_uuid(void **)
 {
-    (void)state;
     assert_true(have_same_identity(NATIVE("\"a\"", "1", "1"), NATIVE("\"a\"", "1", "\"other\"")));
     assert_false(have_same_identity(NATIVE("\"a\"", "1", "1"), NATIVE("\"b\"", "1", "1")));
     assert_false(have_same_identity(NATIVE("\"a\"", "1", "1"), NATIVE("\"a\"", "2", "1")));
@@ -106,9 +104,8 @@ static void a_command_is_identified_by_client_and_timestamp_or_by_uuid(void **st
     assert_false(have_same_identity(MESSAGE("\"x\"", UUID), other_uuid));
 }
 
-static void only_a_canonical_command_can_be_identified(void **state)
+static void only_a_canonical_command_can_be_identified(void **)
 {
-    (void)state;
     static const char *const texts[] = {"",
                                         "{",
                                         "{}",
@@ -146,19 +143,18 @@ static void assert_same_operation(const struct paxos_operation *a, const struct 
     "{\"clientId\":" client ",\"data\":" data ",\"operation\":\"SET\",\"resource\":" resource                \
     ",\"timestamp\":" timestamp "}"
 
-static void the_fast_path_and_the_full_parser_agree(void **state)
+static void the_fast_path_and_the_full_parser_agree(void **)
 {
-    (void)state;
     static const char *const texts[] = {PLAIN("\"c\"", "\"\"", "\"x\"", "0"),
                                         PLAIN("\"bench\"", "\"a b\"", "\"key-00017\"", "1763757600000"),
                                         PLAIN("\"7\"", "\"{[,:'~\"", "\" \"",
                                               "11111111111111111111111111111111")};
 
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        struct reading reading = {0};
+        struct reading reading = {};
         struct paxos_operation operation;
         struct client_command command;
-        struct buffer text = {0};
+        struct buffer text = {};
 
         buffer_add_string(&text, texts[i]);
         buffer_add_string(&text, ",{}"); /* the following text is not part of the command */
@@ -175,9 +171,8 @@ static void the_fast_path_and_the_full_parser_agree(void **state)
 }
 
 /* Some of these are invalid, and some need the full parser. */
-static void the_fast_path_declines_other_commands(void **state)
+static void the_fast_path_declines_other_commands(void **)
 {
-    (void)state;
     static const char *const texts[] = {
         "",
         "{}",
@@ -212,9 +207,8 @@ static void the_fast_path_declines_other_commands(void **state)
     }
 }
 
-static void the_fast_path_enforces_the_limits(void **state)
+static void the_fast_path_enforces_the_limits(void **)
 {
-    (void)state;
     static const struct {
         size_t client, data, resource;
         bool good;
@@ -228,7 +222,7 @@ static void the_fast_path_enforces_the_limits(void **state)
 
     memset(many, 'x', sizeof many);
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
-        struct buffer text = {0};
+        struct buffer text = {};
         buffer_add_format(&text, PLAIN("\"%.*s\"", "\"%.*s\"", "\"%.*s\"", "1"), (int)cases[i].client, many,
                           (int)cases[i].data, many, (int)cases[i].resource, many);
         size_t read = command_json_read_plain(buffer_text(&text), &operation, &command);
@@ -237,9 +231,8 @@ static void the_fast_path_enforces_the_limits(void **state)
     }
 }
 
-static void an_error_names_the_field_and_its_value(void **state)
+static void an_error_names_the_field_and_its_value(void **)
 {
-    (void)state;
     static const struct {
         const char *json, *sentence;
         enum error_code code;
@@ -280,7 +273,7 @@ static void an_error_names_the_field_and_its_value(void **state)
         {"{\"command_type\":\"SET\",\"sender_id\":7}",
          "sender_id is 7: it must be a string of 1 to 256 bytes", ERROR_FIELD_TYPE},
     };
-    struct reading reading = {0};
+    struct reading reading = {};
 
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         assert_int_equal(read_text(&reading, text_of(cases[i].json)), cases[i].code);
@@ -289,11 +282,10 @@ static void an_error_names_the_field_and_its_value(void **state)
     free_reading(&reading);
 }
 
-static void a_command_above_the_limit_is_refused(void **state)
+static void a_command_above_the_limit_is_refused(void **)
 {
-    (void)state;
-    struct reading reading = {0};
-    struct buffer json = {0};
+    struct reading reading = {};
+    struct buffer json = {};
 
     buffer_add_string(
         &json, "{\"operation\":\"SET\",\"clientId\":\"a\",\"timestamp\":1,\"resource\":\"x\",\"data\":\"");
@@ -305,10 +297,9 @@ static void a_command_above_the_limit_is_refused(void **state)
     free_reading(&reading);
 }
 
-static void both_forms_become_a_message_for_the_log(void **state)
+static void both_forms_become_a_message_for_the_log(void **)
 {
-    (void)state;
-    struct reading reading = {0};
+    struct reading reading = {};
 
     assert_int_equal(read_text(&reading, text_of(NATIVE("\"a\"", "1", "[2]"))), 0);
     struct message message = command_json_message(&reading.reader);

@@ -19,17 +19,17 @@
 
 static const struct ballot ballot = {3, 1};
 
-/* A value with one command, or with two if `second` is not NULL. */
+/* A value with one command, or with two if `second` is not nullptr. */
 static struct value *value_of(const char *first, const char *second)
 {
     struct client_command commands[] = {{.bytes = first, .length = strlen(first)},
-                                        {.bytes = second, .length = second != NULL ? strlen(second) : 0}};
-    return value_create(commands, second != NULL ? 2 : 1);
+                                        {.bytes = second, .length = second != nullptr ? strlen(second) : 0}};
+    return value_create(commands, second != nullptr ? 2 : 1);
 }
 
 static bool same_bytes(const struct value *a, const struct value *b)
 {
-    if (a == NULL || b == NULL || a->count != b->count) {
+    if (a == nullptr || b == nullptr || a->count != b->count) {
         return a == b;
     }
     for (size_t i = 0; i < a->count; i++) {
@@ -66,7 +66,7 @@ static struct paxos_message *read_text(enum paxos_type type, const char *text)
     struct error error;
     struct paxos_message *message = message_json_read(type, text_of(text), &error);
 
-    if (message == NULL) {
+    if (message == nullptr) {
         fail_msg("%s: %s", text, error.text);
     }
     return message;
@@ -77,10 +77,10 @@ static struct paxos_message *long_message(enum paxos_type type, uint32_t from)
 {
     struct paxos_message *message = paxos_message_create(type, from, ballot, 0);
     struct value *batch = value_of(COMMAND_A, COMMAND_B);
-    struct value *single = value_of(COMMAND_B, NULL);
+    struct value *single = value_of(COMMAND_B, nullptr);
 
     paxos_message_add(message, 7, ballot, batch);
-    paxos_message_add(message, 8, ballot, NULL);
+    paxos_message_add(message, 8, ballot, nullptr);
     paxos_message_add(message, PAXOS_INSTANCE_MAX, ballot, single);
     value_release(batch);
     value_release(single);
@@ -90,12 +90,12 @@ static struct paxos_message *long_message(enum paxos_type type, uint32_t from)
 /* Writes the message, reads it again and releases it. */
 static void assert_round_trip(struct paxos_message *message, bool with_values)
 {
-    struct buffer out = {0};
+    struct buffer out = {};
     struct error error;
 
     message_json_write(&out, message);
     struct paxos_message *got = message_json_read(message->type, buffer_text(&out), &error);
-    if (got == NULL) {
+    if (got == nullptr) {
         fail_msg("%.*s: %s", (int)out.length, out.bytes, error.text);
         return;
     }
@@ -105,9 +105,8 @@ static void assert_round_trip(struct paxos_message *message, bool with_values)
     buffer_free(&out);
 }
 
-static void every_message_is_read_as_it_was_written(void **state)
+static void every_message_is_read_as_it_was_written(void **)
 {
-    (void)state;
     static const struct {
         enum paxos_type type;
         uint32_t from;
@@ -144,7 +143,7 @@ static void every_message_is_read_as_it_was_written(void **state)
 
 static void assert_list_round_trip(enum paxos_type type, struct membership members)
 {
-    struct paxos_message *message = paxos_message_create(type, 31, (struct ballot){0}, 0);
+    struct paxos_message *message = paxos_message_create(type, 31, (struct ballot){}, 0);
 
     message->members = members;
     message->standing = STANDING_NEW;
@@ -157,15 +156,14 @@ static void assert_list_round_trip(enum paxos_type type, struct membership membe
     assert_round_trip(message, true);
 }
 
-static void a_member_list_is_read_as_it_was_written(void **state)
+static void a_member_list_is_read_as_it_was_written(void **)
 {
-    (void)state;
     static const enum paxos_type types[] = {PAXOS_LIST_REQUEST, PAXOS_LIST_REPLY, PAXOS_STRANGER};
     const uint32_t identities[] = {1, UINT32_MAX, 7};
 
     for (size_t i = 0; i < COUNT_OF(types); i++) {
         assert_list_round_trip(types[i], membership_of(UINT32_MAX, identities, 3));
-        assert_list_round_trip(types[i], (struct membership){0});
+        assert_list_round_trip(types[i], (struct membership){});
     }
 
     struct paxos_message *prepare = paxos_message_create(PAXOS_PREPARE, 1, ballot, 7);
@@ -173,12 +171,11 @@ static void a_member_list_is_read_as_it_was_written(void **state)
     assert_round_trip(prepare, true);
 }
 
-static void an_accept_has_the_documented_format(void **state)
+static void an_accept_has_the_documented_format(void **)
 {
-    (void)state;
     struct paxos_message *accept = paxos_message_create(PAXOS_ACCEPT, 1, ballot, 0);
-    struct value *value = value_of(COMMAND_B, NULL);
-    struct buffer out = {0};
+    struct value *value = value_of(COMMAND_B, nullptr);
+    struct buffer out = {};
 
     paxos_message_add(accept, 7, ballot, value);
     message_json_write(&out, accept);
@@ -191,9 +188,8 @@ static void an_accept_has_the_documented_format(void **state)
 }
 
 /* A body of /learn has a size limit. Each proposal is in exactly one body. */
-static void a_long_message_to_the_learners_is_split(void **state)
+static void a_long_message_to_the_learners_is_split(void **)
 {
-    (void)state;
     struct paxos_message *message = paxos_message_create(PAXOS_ACCEPTED, 2, ballot, 5);
     char *text = memory_new(300000);
     size_t next = 0;
@@ -204,13 +200,13 @@ static void a_long_message_to_the_learners_is_split(void **state)
         text, 300000,
         "{\"clientId\":\"a\",\"data\":\"%0*d\",\"operation\":\"SET\",\"resource\":\"x\",\"timestamp\":1}",
         200000, 0);
-    struct value *value = value_of(text, NULL);
+    struct value *value = value_of(text, nullptr);
     for (uint64_t i = 1; i <= 7; i++) {
         paxos_message_add(message, i, ballot, value);
     }
 
     for (; next < message->count; pieces++) {
-        struct buffer out = {0};
+        struct buffer out = {};
         struct error error;
         next = message_json_write_learn(&out, message, next);
         assert_true(out.length <= 1024 * 1024);
@@ -232,9 +228,8 @@ static void a_long_message_to_the_learners_is_split(void **state)
     free(text);
 }
 
-static void an_accept_may_use_the_short_form_and_any_spelling(void **state)
+static void an_accept_may_use_the_short_form_and_any_spelling(void **)
 {
-    (void)state;
     struct paxos_message *message =
         read_text(PAXOS_ACCEPT,
                   " {\"proposerId\" : 1, \"more\": [{\"a\":[]}, -1.5e+3, true, \"\\ud83d\\ude00\"],\n"
@@ -260,21 +255,20 @@ static void an_accept_may_use_the_short_form_and_any_spelling(void **state)
 
 static void assert_refused(enum paxos_type type, const char *text, enum error_code code, const char *words)
 {
-    struct error error = {0};
+    struct error error = {};
     struct paxos_message *message = message_json_read(type, text_of(text), &error);
 
-    if (message != NULL) {
+    if (message != nullptr) {
         paxos_message_release(message);
         fail_msg("%s is accepted", text);
     }
-    if (error.code != code || strstr(error.text, words) == NULL) {
+    if (error.code != code || strstr(error.text, words) == nullptr) {
         fail_msg("%s: %s (%s), not %s", text, error.text, error_name(error.code), words);
     }
 }
 
-static void an_error_names_the_wrong_field_or_syntax(void **state)
+static void an_error_names_the_wrong_field_or_syntax(void **)
 {
-    (void)state;
     assert_refused(PAXOS_PREPARE, "", ERROR_NOT_JSON, "object");
     assert_refused(PAXOS_PREPARE, "[]", ERROR_NOT_JSON, "object");
     assert_refused(PAXOS_PREPARE, "{\"proposerId\":1", ERROR_NOT_JSON, "comma");
@@ -306,9 +300,8 @@ static void an_error_names_the_wrong_field_or_syntax(void **state)
 
 #define BALLOT "\"proposerId\":1,\"proposalNumber\":3,"
 
-static void invalid_values_and_proposals_are_refused(void **state)
+static void invalid_values_and_proposals_are_refused(void **)
 {
-    (void)state;
     assert_refused(PAXOS_ACCEPT, "{" BALLOT "\"instanceId\":7}", ERROR_FIELD_MISSING, "proposals");
     assert_refused(PAXOS_ACCEPT, "{" BALLOT "\"value\":null}", ERROR_FIELD_MISSING, "instanceId");
     assert_refused(PAXOS_ACCEPT, "{" BALLOT "\"instanceId\":0,\"value\":null}", ERROR_FIELD_VALUE,
@@ -340,10 +333,9 @@ static void invalid_values_and_proposals_are_refused(void **state)
 }
 
 /* Values that are too large: in the number of commands, in bytes, in depth. */
-static void values_are_bounded(void **state)
+static void values_are_bounded(void **)
 {
-    (void)state;
-    struct buffer out = {0};
+    struct buffer out = {};
     struct error error;
 
     buffer_add_string(&out, "{" BALLOT "\"instanceId\":7,\"value\":[" COMMAND_A);
@@ -373,12 +365,11 @@ static void values_are_bounded(void **state)
     buffer_free(&out);
 }
 
-static void a_value_for_the_disk_survives_a_round_trip(void **state)
+static void a_value_for_the_disk_survives_a_round_trip(void **)
 {
-    (void)state;
     struct value *value = value_of(COMMAND_A, COMMAND_B);
     struct value *read;
-    struct buffer out = {0};
+    struct buffer out = {};
     struct error error;
 
     message_json_write_value(&out, value);
@@ -395,9 +386,8 @@ static void a_value_for_the_disk_survives_a_round_trip(void **state)
 }
 
 /* Commands of the fast path mix with others, and a syntax error after one is detected. */
-static void plain_commands_mix_with_others(void **state)
+static void plain_commands_mix_with_others(void **)
 {
-    (void)state;
     static const char *const wrong[] = {"[" PLAIN, "[" PLAIN "}", "[" PLAIN PLAIN "]", "[" PLAIN "]]"};
     const struct text good = text_of("[ " PLAIN " , " COMMAND_A "," PLAIN "]");
     struct value *value;

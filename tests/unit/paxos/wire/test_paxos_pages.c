@@ -54,9 +54,9 @@ static void apply_sets(struct sender *sender, unsigned count, unsigned keys)
  * receiver's error code. */
 static int fetch_page(struct snapshot *snapshot, uint64_t instance, const struct sender *sender)
 {
-    struct buffer question = {0};
-    struct buffer page = {0};
-    struct json_object object = {0};
+    struct buffer question = {};
+    struct buffer page = {};
+    struct json_object object = {};
     struct error error;
 
     snapshot_put_question(&question, snapshot);
@@ -81,7 +81,7 @@ static void assert_same_state(struct snapshot *snapshot, const struct sender *se
 
     const struct resource *copy = snapshot->state.resources.first;
     const struct resource *original = sender->state.resources.first;
-    for (; original != NULL; original = original->next, copy = copy->next) {
+    for (; original != nullptr; original = original->next, copy = copy->next) {
         assert_text_equal(copy->name, original->name);
         assert_text_equal(copy->data, original->data);
         assert_int_equal(copy->version, original->version);
@@ -93,12 +93,11 @@ static void assert_same_state(struct snapshot *snapshot, const struct sender *se
     }
 }
 
-static void a_snapshot_includes_the_writes_between_its_pages(void **state)
+static void a_snapshot_includes_the_writes_between_its_pages(void **)
 {
-    (void)state;
     enum { KEYS = 5000 };
-    struct sender sender = {0};
-    struct snapshot snapshot = {0};
+    struct sender sender = {};
+    struct snapshot snapshot = {};
     unsigned pages = 0;
 
     apply_sets(&sender, 30000, KEYS);
@@ -120,13 +119,12 @@ static void a_snapshot_includes_the_writes_between_its_pages(void **state)
 
 /* The sender rewrites key500 just before the first page, so that key belongs on the last page. The sender is
  * then killed, and its checkpoint has the key in its old place, which the receiver has passed. */
-static void a_page_of_an_older_state_is_refused(void **state)
+static void a_page_of_an_older_state_is_refused(void **)
 {
-    (void)state;
     enum { KEYS = 9000 };
-    struct sender sender = {0};
-    struct sender restarted = {0};
-    struct snapshot snapshot = {0};
+    struct sender sender = {};
+    struct sender restarted = {};
+    struct snapshot snapshot = {};
 
     apply_sets(&sender, KEYS, KEYS);
     apply_sets(&restarted, KEYS, KEYS);
@@ -140,11 +138,10 @@ static void a_page_of_an_older_state_is_refused(void **state)
     sender_free(&restarted);
 }
 
-static void an_empty_state_is_one_page(void **state)
+static void an_empty_state_is_one_page(void **)
 {
-    (void)state;
-    struct sender sender = {0};
-    struct snapshot snapshot = {0};
+    struct sender sender = {};
+    struct snapshot snapshot = {};
 
     assert_int_equal(fetch_page(&snapshot, INSTANCE, &sender), 0);
     assert_true(snapshot.whole);

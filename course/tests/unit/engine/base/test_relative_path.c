@@ -3,9 +3,8 @@
 
 #include "tests/unit/unit.h"
 
-static void a_relative_path_stays_on_its_drive(void **state)
+static void a_relative_path_stays_on_its_drive(void **)
 {
-    (void)state;
     assert_string_equal(relative_path("/a/bc", "/a/b/c"), "../b/c");
     assert_string_equal(relative_path("C:/a", "C:/a/b"), "b");
     assert_string_equal(relative_path("C:/a", "D:/a/b"), "D:/a/b");

@@ -14,7 +14,7 @@ struct modes {
 static struct modes count_modes(struct exercise_level level, int size, bool is_busy)
 {
     struct random random = {1};
-    struct modes modes = {0};
+    struct modes modes = {};
 
     for (int i = 0; i < DRAWS; i++) {
         struct swarm swarm;
@@ -26,25 +26,23 @@ static struct modes count_modes(struct exercise_level level, int size, bool is_b
     return modes;
 }
 
-static void a_run_gets_only_a_mode_that_fits_its_level(void **state)
+static void a_run_gets_only_a_mode_that_fits_its_level(void **)
 {
-    (void)state;
-    struct modes plain = count_modes((struct exercise_level){0}, 3, false);
+    struct modes plain = count_modes((struct exercise_level){}, 3, false);
     struct modes bounded = count_modes((struct exercise_level){.within_ms = 10}, 3, false);
     struct modes busy = count_modes((struct exercise_level){.has_turns = true}, 3, true);
 
     assert_true(plain.duels > 0 && plain.duels < DRAWS && plain.timed == 0 && plain.turns == 0);
     assert_true(bounded.timed > 0 && bounded.duels == 0);
     assert_true(busy.duels == 0 && busy.turns == 0);
-    assert_int_equal(count_modes((struct exercise_level){0}, 2, false).duels, 0);
+    assert_int_equal(count_modes((struct exercise_level){}, 2, false).duels, 0);
 }
 
-static void a_tactic_that_is_switched_off_is_never_drawn(void **state)
+static void a_tactic_that_is_switched_off_is_never_drawn(void **)
 {
-    (void)state;
     tactic_switch_off("duel");
     struct modes modes = count_modes((struct exercise_level){.has_turns = true}, 3, false);
-    tactic_switch_off(NULL);
+    tactic_switch_off(nullptr);
 
     assert_true(modes.duels == 0 && modes.turns > 0);
 }
@@ -59,10 +57,9 @@ static void visit(struct corpus *corpus, struct situation situation, size_t move
                &(struct trace){.size = 3, .moves = waits, .count = COUNT_OF(waits)});
 }
 
-static void the_corpus_keeps_the_run_with_the_fewest_steps(void **state)
+static void the_corpus_keeps_the_run_with_the_fewest_steps(void **)
 {
-    (void)state;
-    struct corpus corpus = {0};
+    struct corpus corpus = {};
     struct situation situation = {.hash = 7};
     struct corpus_visit end;
 
@@ -77,10 +74,9 @@ static void the_corpus_keeps_the_run_with_the_fewest_steps(void **state)
     corpus_free(&corpus);
 }
 
-static void the_corpus_prefers_a_conflict_but_not_for_ever(void **state)
+static void the_corpus_prefers_a_conflict_but_not_for_ever(void **)
 {
-    (void)state;
-    struct corpus corpus = {0};
+    struct corpus corpus = {};
     struct random random = {1};
     int conflicts = 0;
 
@@ -102,10 +98,9 @@ static const struct shape *shape_of_string(struct table *shapes, const char *jso
     return shape_of(shapes, text_of(json), symbol_hash_of(text_of(json)));
 }
 
-static void a_shape_has_the_values_of_requests_but_no_names_of_nodes(void **state)
+static void a_shape_has_the_values_of_requests_but_no_names_of_nodes(void **)
 {
-    (void)state;
-    struct table shapes = {0};
+    struct table shapes = {};
     const struct shape *one = shape_of_string(&shapes, "[[3,\"node1\"],\"b\"]");
     const struct shape *other = shape_of_string(&shapes, "[[8,\"node2\"],\"a\"]");
 

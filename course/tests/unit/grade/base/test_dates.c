@@ -13,9 +13,8 @@ static void use_zone_of_sao_paulo(void)
     tzset();
 }
 
-static void each_form_gives_the_same_instant(void **state)
+static void each_form_gives_the_same_instant(void **)
 {
-    (void)state;
     static const char *const texts[] = {"Monday, 14 September 2026, 9:51 PM",
                                         "September 14th, 2026 9:51 p.m.",
                                         "segunda-feira, 14 set. 2026, 21:51",
@@ -36,9 +35,8 @@ static void each_form_gives_the_same_instant(void **state)
     assert_int_equal(date_parse_format("2026-09-14-21-51-00", "%Y-%m-%d-%H-%M-%S"), SEPTEMBER_14_2151);
 }
 
-static void an_uncertain_time_is_refused(void **state)
+static void an_uncertain_time_is_refused(void **)
 {
-    (void)state;
     static const char *const texts[] = {"",
                                         "-",
                                         "21:51",
@@ -59,9 +57,8 @@ static void an_uncertain_time_is_refused(void **state)
     assert_int_equal(date_parse_format("2026-02-31 21:51", "%Y-%m-%d %H:%M"), 0);
 }
 
-static void a_portuguese_list_has_the_day_first(void **state)
+static void a_portuguese_list_has_the_day_first(void **)
 {
-    (void)state;
     char room[DATE_TEXT_MAX];
 
     use_zone_of_sao_paulo();

@@ -10,7 +10,7 @@
 
 static struct amqp_acks delivered(uint64_t count)
 {
-    struct amqp_acks acks = {0};
+    struct amqp_acks acks = {};
 
     for (uint64_t tag = 1; tag <= count; tag++) {
         amqp_acks_expect(&acks, tag);
@@ -18,9 +18,8 @@ static struct amqp_acks delivered(uint64_t count)
     return acks;
 }
 
-static void acks_in_order_are_batched(void **state)
+static void acks_in_order_are_batched(void **)
 {
-    (void)state;
     struct amqp_acks acks = delivered(1000);
 
     for (uint64_t tag = 1; tag <= 1000; tag++) {
@@ -29,9 +28,8 @@ static void acks_in_order_are_batched(void **state)
     assert_null(acks.by_tag);
 }
 
-static void acks_beyond_a_gap_are_sent_singly(void **state)
+static void acks_beyond_a_gap_are_sent_singly(void **)
 {
-    (void)state;
     struct amqp_acks acks = delivered(6);
 
     assert_int_equal(amqp_acks_settle(&acks, 2), AMQP_ACK_SINGLE);
@@ -43,9 +41,8 @@ static void acks_beyond_a_gap_are_sent_singly(void **state)
     assert_null(acks.by_tag);
 }
 
-static void a_repeated_ack_is_not_sent(void **state)
+static void a_repeated_ack_is_not_sent(void **)
 {
-    (void)state;
     struct amqp_acks acks = delivered(4);
     static const uint64_t tags[] = {1, 1, 3, 3, 4, 3, 2, 2, 4, 1};
     unsigned count = 0;
@@ -57,9 +54,8 @@ static void a_repeated_ack_is_not_sent(void **state)
     assert_null(acks.by_tag);
 }
 
-static void an_earlier_connection_is_forgotten(void **state)
+static void an_earlier_connection_is_forgotten(void **)
 {
-    (void)state;
     struct amqp_acks acks = delivered(7);
 
     amqp_acks_clear(&acks);
@@ -82,9 +78,8 @@ static void broker_receives_ack(uint64_t tag, bool multiple, const bool handled[
     }
 }
 
-static void acks_in_any_order_cover_exactly_the_handled_deliveries(void **state)
+static void acks_in_any_order_cover_exactly_the_handled_deliveries(void **)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 300; seed++) {
         struct random random = {seed};
         struct amqp_acks acks = delivered(TAGS);

@@ -11,21 +11,19 @@
 static const char *const names[] = {"AMQP_URL",      "AMQP_DURABLE",   "AMQP_QUEUE_TYPE", "AMQP_WINDOW",
                                     "AMQP_PREFETCH", "AMQP_HEARTBEAT", "AMQP_CA_FILE"};
 
-static int unset_variables(void **state)
+static int unset_variables(void **)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         unsetenv(names[i]);
     }
     return 0;
 }
 
-static void unset_variables_get_their_defaults(void **state)
+static void unset_variables_get_their_defaults(void **)
 {
-    (void)state;
     struct amqp_options options;
 
-    assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1:5672", NULL), 0);
+    assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1:5672", nullptr), 0);
     assert_string_equal(options.urls, "amqp://127.0.0.1:5672");
     assert_true(options.durable);
     assert_false(options.quorum);
@@ -35,9 +33,8 @@ static void unset_variables_get_their_defaults(void **state)
     assert_null(options.ca_file);
 }
 
-static void every_variable_is_read(void **state)
+static void every_variable_is_read(void **)
 {
-    (void)state;
     struct amqp_options options;
 
     setenv("AMQP_URL", "amqp://a, amqps://b", 1);
@@ -47,7 +44,7 @@ static void every_variable_is_read(void **state)
     setenv("AMQP_PREFETCH", "65535", 1);
     setenv("AMQP_HEARTBEAT", "3600", 1);
     setenv("AMQP_CA_FILE", "/dev/null", 1);
-    assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1:5672", NULL), 0);
+    assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1:5672", nullptr), 0);
     assert_string_equal(options.urls, "amqp://a, amqps://b");
     assert_true(options.durable && options.quorum);
     assert_int_equal(options.window, 1);
@@ -57,13 +54,12 @@ static void every_variable_is_read(void **state)
 
     setenv("AMQP_DURABLE", "no", 1);
     setenv("AMQP_QUEUE_TYPE", "classic", 1);
-    assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1:5672", NULL), 0);
+    assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1:5672", nullptr), 0);
     assert_false(options.durable || options.quorum);
 }
 
-static void wrong_values_are_refused_by_name(void **state)
+static void wrong_values_are_refused_by_name(void **)
 {
-    (void)state;
     static const struct {
         const char *name, *value;
     } wrong[] = {
@@ -75,23 +71,22 @@ static void wrong_values_are_refused_by_name(void **state)
     struct error error;
 
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
-        unset_variables(NULL);
+        unset_variables(nullptr);
         setenv(wrong[i].name, wrong[i].value, 1);
         assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1", &error), ERROR_CONFIG);
         assert_non_null(strstr(error.text, wrong[i].name));
         assert_non_null(strstr(error.text, wrong[i].value));
     }
 
-    unset_variables(NULL);
+    unset_variables(nullptr);
     setenv("AMQP_DURABLE", "no", 1);
     setenv("AMQP_QUEUE_TYPE", "quorum", 1);
     assert_int_equal(amqp_options_read(&options, "amqp://127.0.0.1", &error), ERROR_CONFIG);
     assert_non_null(strstr(error.text, "a quorum queue is always durable"));
 }
 
-static void every_form_of_url_is_parsed(void **state)
+static void every_form_of_url_is_parsed(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *user, *password, *host, *vhost, *broker;
         unsigned port;
@@ -115,7 +110,7 @@ static void every_form_of_url_is_parsed(void **state)
     struct amqp_url_list list;
 
     for (size_t i = 0; i < COUNT_OF(right); i++) {
-        struct error error = {0};
+        struct error error = {};
         if (amqp_url_list_read(&list, right[i].text, &error) != 0) {
             fail_msg("%s", error.text);
         }
@@ -129,15 +124,14 @@ static void every_form_of_url_is_parsed(void **state)
         assert_int_equal(list.urls[0].tls, right[i].tls);
         amqp_url_list_free(&list);
     }
-    assert_int_equal(amqp_url_list_read(&list, "amqp://a,amqps://b:7 , amqp://[::1]", NULL), 0);
+    assert_int_equal(amqp_url_list_read(&list, "amqp://a,amqps://b:7 , amqp://[::1]", nullptr), 0);
     assert_int_equal(list.count, 3);
     assert_string_equal(list.urls[1].broker, "b:7");
     amqp_url_list_free(&list);
 }
 
-static void wrong_urls_are_refused_without_showing_the_password(void **state)
+static void wrong_urls_are_refused_without_showing_the_password(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *shown, *why;
     } wrong[] = {
@@ -180,18 +174,18 @@ static void wrong_urls_are_refused_without_showing_the_password(void **state)
         struct amqp_url_list list;
         struct error error;
         assert_int_equal(amqp_url_list_read(&list, wrong[i].text, &error), ERROR_CONFIG);
-        bool explains = strstr(error.text, "AMQP_URL") != NULL && strstr(error.text, wrong[i].why) != NULL;
+        bool explains =
+            strstr(error.text, "AMQP_URL") != nullptr && strstr(error.text, wrong[i].why) != nullptr;
         bool hides_password =
-            strstr(error.text, wrong[i].shown) != NULL && strstr(error.text, "secret") == NULL;
+            strstr(error.text, wrong[i].shown) != nullptr && strstr(error.text, "secret") == nullptr;
         if (!explains || !hides_password) {
             fail_msg("%s gives: %s", wrong[i].text, error.text);
         }
     }
 }
 
-static void a_host_or_virtual_host_has_at_most_255_bytes(void **state)
+static void a_host_or_virtual_host_has_at_most_255_bytes(void **)
 {
-    (void)state;
     static const struct {
         const char *start;
         size_t length;
@@ -209,7 +203,7 @@ static void a_host_or_virtual_host_has_at_most_255_bytes(void **state)
         assert_non_null(text);
         memcpy(text, cases[i].start, start);
         memset(text + start, 'n', cases[i].length);
-        assert_int_equal(amqp_url_list_read(&list, text, NULL), cases[i].code);
+        assert_int_equal(amqp_url_list_read(&list, text, nullptr), cases[i].code);
         if (cases[i].code == 0) {
             amqp_url_list_free(&list);
         }

@@ -13,19 +13,19 @@
 
 static void add_publish(struct amqp_window *window, const char *name)
 {
-    struct amqp_job *job = amqp_job_new(TEXT("x"), TEXT(""), (struct text){0}, text_of(name));
+    struct amqp_job *job = amqp_job_new(TEXT("x"), TEXT(""), (struct text){}, text_of(name));
 
     DL_APPEND(window->waiting, job);
 }
 
 static bool is_empty(const struct amqp_window *window)
 {
-    return window->waiting == NULL && window->sent == NULL;
+    return window->waiting == nullptr && window->sent == nullptr;
 }
 
 static void free_done(struct amqp_window *window)
 {
-    while (window->done != NULL) {
+    while (window->done != nullptr) {
         struct amqp_job *job = window->done;
         window->done = job->next;
         free(job);
@@ -53,7 +53,7 @@ static void assert_sends(struct amqp_window *window, const char *names)
 /* Expects exactly these publishes to have ended, each with `code`, and frees them. */
 static void assert_done(struct amqp_window *window, const char *names, int code)
 {
-    for (struct amqp_job *job = window->done; job != NULL; job = job->next, names++) {
+    for (struct amqp_job *job = window->done; job != nullptr; job = job->next, names++) {
         assert_text_equal(job->body, ((struct text){names, 1}));
         assert_int_equal(job->code, code);
     }
@@ -70,9 +70,8 @@ static void open_window(struct amqp_window *window, unsigned size, const char *n
     }
 }
 
-static void a_job_holds_copies(void **state)
+static void a_job_holds_copies(void **)
 {
-    (void)state;
     char body[] = "body";
     struct amqp_job *job = amqp_job_new(TEXT("ex"), TEXT("key"), TEXT("back"), text_of(body));
 
@@ -85,9 +84,8 @@ static void a_job_holds_copies(void **state)
     free(job);
 }
 
-static void the_window_limits_unconfirmed_publishes(void **state)
+static void the_window_limits_unconfirmed_publishes(void **)
 {
-    (void)state;
     struct amqp_window window;
 
     open_window(&window, 3, "abcde");
@@ -111,9 +109,8 @@ static void the_window_limits_unconfirmed_publishes(void **state)
     close_window(&window);
 }
 
-static void a_publish_waits_from_the_moment_at_which_it_is_the_oldest(void **state)
+static void a_publish_waits_from_the_moment_at_which_it_is_the_oldest(void **)
 {
-    (void)state;
     struct amqp_window window;
 
     open_window(&window, 4, "abc");
@@ -132,9 +129,8 @@ static void a_publish_waits_from_the_moment_at_which_it_is_the_oldest(void **sta
     close_window(&window);
 }
 
-static void unknown_and_repeated_confirms_change_nothing(void **state)
+static void unknown_and_repeated_confirms_change_nothing(void **)
 {
-    (void)state;
     struct amqp_window window;
 
     open_window(&window, 4, "abc");
@@ -159,9 +155,8 @@ static void unknown_and_repeated_confirms_change_nothing(void **state)
     close_window(&window);
 }
 
-static void unconfirmed_publishes_are_sent_again_in_order_after_a_break(void **state)
+static void unconfirmed_publishes_are_sent_again_in_order_after_a_break(void **)
 {
-    (void)state;
     struct amqp_window window;
 
     open_window(&window, 4, "abcdef");
@@ -176,9 +171,8 @@ static void unconfirmed_publishes_are_sent_again_in_order_after_a_break(void **s
     close_window(&window);
 }
 
-static void a_refused_publish_is_found_by_sending_one_at_a_time(void **state)
+static void a_refused_publish_is_found_by_sending_one_at_a_time(void **)
 {
-    (void)state;
     struct amqp_window window;
 
     open_window(&window, 4, "abcdef"); /* the broker refuses c */
@@ -202,9 +196,8 @@ static void a_refused_publish_is_found_by_sending_one_at_a_time(void **state)
     close_window(&window);
 }
 
-static void the_first_refusal_fails_no_publish(void **state)
+static void the_first_refusal_fails_no_publish(void **)
 {
-    (void)state;
     struct amqp_window window;
 
     open_window(&window, 4, "a"); /* the exchange may have been deleted; the link declares it again */
@@ -219,20 +212,19 @@ static void the_first_refusal_fails_no_publish(void **state)
 
 static unsigned number_of(const struct amqp_job *job)
 {
-    char digits[8] = {0};
+    char digits[8] = {};
 
     memcpy(digits, job->body.bytes, job->body.length);
-    return (unsigned)strtoul(digits, NULL, 10);
+    return (unsigned)strtoul(digits, nullptr, 10);
 }
 
-static void random_confirms_and_breaks_lose_and_reorder_nothing(void **state)
+static void random_confirms_and_breaks_lose_and_reorder_nothing(void **)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 200; seed++) {
         struct random random = {seed};
         struct amqp_window window;
         unsigned added = 0;
-        unsigned done[200] = {0};
+        unsigned done[200] = {};
         unsigned last_sent = 0;
         char name[8];
 
@@ -245,14 +237,14 @@ static void random_confirms_and_breaks_lose_and_reorder_nothing(void **state)
 
             /* On one connection, publishes are sent in the order in which they were added. */
             struct amqp_job *job = amqp_window_send(&window);
-            if (job != NULL) {
+            if (job != nullptr) {
                 unsigned number = number_of(job);
                 assert_true(number >= last_sent);
                 last_sent = number;
             }
 
             /* Sometimes the broker confirms one or several, and sometimes the connection breaks. */
-            uint64_t sent = window.sent != NULL ? window.last_tag + 1 - window.sent->tag : 0;
+            uint64_t sent = window.sent != nullptr ? window.last_tag + 1 - window.sent->tag : 0;
             if (sent > 0 && random_below(&random, 2) == 0) {
                 bool is_multiple = random_below(&random, 2) == 0;
                 amqp_window_confirm(&window, window.sent->tag + random_below(&random, sent), is_multiple, 0);

@@ -38,7 +38,7 @@ static struct text sender_of(char key)
 
 static void open_link(struct unit_link *unit, enum fault_transport transport, bool keeps_order)
 {
-    struct error error = {0};
+    struct error error = {};
 
     *unit = (struct unit_link){.link.on_message = on_message, .link.keeps_order = keeps_order};
     unit_log_open(&unit->log, (struct log_options){.node = "node1", .screen_json = true});
@@ -80,7 +80,7 @@ static size_t count_faults(struct unit_link *unit, const char *fault)
     size_t count = 0;
 
     snprintf(wanted, sizeof wanted, "\"event\":\"fault\",\"fault\":\"%s\"", fault);
-    for (const char *at = unit_log_flushed(&unit->log); (at = strstr(at, wanted)) != NULL; at++) {
+    for (const char *at = unit_log_flushed(&unit->log); (at = strstr(at, wanted)) != nullptr; at++) {
         count++;
     }
     return count;
@@ -96,9 +96,8 @@ static void close_all(struct unit_link *unit)
     unit_log_close(&unit->log);
 }
 
-static void reordering_swaps_pairs_of_messages(void **state)
+static void reordering_swaps_pairs_of_messages(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     setenv("NET_REORDER", "1", 1);
@@ -113,9 +112,8 @@ static void reordering_swaps_pairs_of_messages(void **state)
     close_all(&unit);
 }
 
-static void only_the_same_sender_overtakes(void **state)
+static void only_the_same_sender_overtakes(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     setenv("NET_REORDER", "1", 1);
@@ -124,9 +122,8 @@ static void only_the_same_sender_overtakes(void **state)
     close_all(&unit);
 }
 
-static void a_last_message_arrives_although_none_follows(void **state)
+static void a_last_message_arrives_although_none_follows(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     setenv("NET_REORDER", "1", 1);
@@ -139,9 +136,8 @@ static void a_last_message_arrives_although_none_follows(void **state)
     }
 }
 
-static void a_link_that_keeps_order_ignores_net_reorder(void **state)
+static void a_link_that_keeps_order_ignores_net_reorder(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     setenv("NET_REORDER", "1", 1);
@@ -150,9 +146,8 @@ static void a_link_that_keeps_order_ignores_net_reorder(void **state)
     close_all(&unit);
 }
 
-static void delays_alone_do_not_reorder_a_stream(void **state)
+static void delays_alone_do_not_reorder_a_stream(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     unsetenv("NET_REORDER");
@@ -163,9 +158,8 @@ static void delays_alone_do_not_reorder_a_stream(void **state)
     unsetenv("NET_DELAY_MS");
 }
 
-static void with_a_lag_only_a_nodes_own_command_overtakes(void **state)
+static void with_a_lag_only_a_nodes_own_command_overtakes(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     setenv("LAG_MS", "5", 1);
@@ -182,15 +176,14 @@ static void with_a_lag_only_a_nodes_own_command_overtakes(void **state)
 
 static void set_faults(struct unit_link *unit, const char *json)
 {
-    struct fault_settings settings = {0};
+    struct fault_settings settings = {};
 
-    assert_int_equal(fault_settings_read_json(&settings, text_of(json), NULL), 0);
+    assert_int_equal(fault_settings_read_json(&settings, text_of(json), nullptr), 0);
     fault_watch_set(&unit->link.watch, &settings);
 }
 
-static void the_end_of_a_lag_releases_the_waiting_commands_in_their_order(void **state)
+static void the_end_of_a_lag_releases_the_waiting_commands_in_their_order(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     open_link(&unit, FAULT_STREAMS, false);
@@ -206,9 +199,8 @@ static void the_end_of_a_lag_releases_the_waiting_commands_in_their_order(void *
     close_all(&unit);
 }
 
-static void the_sequencers_link_ignores_the_lag_in_the_file(void **state)
+static void the_sequencers_link_ignores_the_lag_in_the_file(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     open_link(&unit, FAULT_STREAMS, true);
@@ -225,9 +217,8 @@ static void run_until_fault(struct unit_link *unit, const char *fault)
     }
 }
 
-static void held_messages_arrive_in_the_order_of_net_next(void **state)
+static void held_messages_arrive_in_the_order_of_net_next(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     setenv("NET_HOLD", "set", 1);
@@ -239,9 +230,8 @@ static void held_messages_arrive_in_the_order_of_net_next(void **state)
     unsetenv("NET_NEXT");
 }
 
-static void a_released_message_does_not_cross_a_partition(void **state)
+static void a_released_message_does_not_cross_a_partition(void **)
 {
-    (void)state;
     struct unit_link unit;
     struct message *message =
         message_new(&(struct message){.key = TEXT("a"), .value = TEXT("1"), .sender_id = TEXT("node3")});
@@ -261,9 +251,8 @@ static void a_released_message_does_not_cross_a_partition(void **state)
     close_all(&unit);
 }
 
-static void during_a_hold_only_a_time_out_moves_the_clock(void **state)
+static void during_a_hold_only_a_time_out_moves_the_clock(void **)
 {
-    (void)state;
     struct unit_link unit;
 
     send_all(&unit, FAULT_STREAMS, false, "");
@@ -278,14 +267,15 @@ static void during_a_hold_only_a_time_out_moves_the_clock(void **state)
     close_all(&unit);
 }
 
-static void invalid_holds_and_orders_are_refused(void **state)
+static void invalid_holds_and_orders_are_refused(void **)
 {
-    (void)state;
     static const char *const values[] = {"yes", "set,,get", "node1/0", "/1", "node1/1:eat"};
-    struct fault_settings settings = {0};
+    struct fault_settings settings = {};
     for (size_t i = 0; i < COUNT_OF(values); i++) {
-        assert_int_equal(fault_settings_set(&settings, "NET_HOLD", text_of(values[i]), NULL), ERROR_CONFIG);
-        assert_int_equal(fault_settings_set(&settings, "NET_NEXT", text_of(values[i]), NULL), ERROR_CONFIG);
+        assert_int_equal(fault_settings_set(&settings, "NET_HOLD", text_of(values[i]), nullptr),
+                         ERROR_CONFIG);
+        assert_int_equal(fault_settings_set(&settings, "NET_NEXT", text_of(values[i]), nullptr),
+                         ERROR_CONFIG);
     }
 }
 

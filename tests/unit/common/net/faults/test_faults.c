@@ -34,14 +34,13 @@ static struct text sender_name(unsigned sender, char room[32])
     return text_of(room);
 }
 
-static void faults_do_not_depend_on_how_senders_interleave(void **state)
+static void faults_do_not_depend_on_how_senders_interleave(void **)
 {
-    (void)state;
     enum { SENDERS = 200, MESSAGES = 30 };
     static struct fault_plan alone[SENDERS][MESSAGES];
     static struct faults mixed;
     struct random random = {31};
-    unsigned done[SENDERS] = {0};
+    unsigned done[SENDERS] = {};
     char room[32];
 
     /* The plans of each sender's messages when it sends alone. */
@@ -64,9 +63,8 @@ static void faults_do_not_depend_on_how_senders_interleave(void **state)
     }
 }
 
-static void senders_beyond_the_table_get_faults_and_disturb_no_earlier_one(void **state)
+static void senders_beyond_the_table_get_faults_and_disturb_no_earlier_one(void **)
 {
-    (void)state;
     static struct faults faults;
     static struct faults alone;
     unsigned lost = 0;
@@ -101,15 +99,13 @@ static unsigned count_differences(const struct fault_settings *a, const char *se
     return different;
 }
 
-static void the_same_seed_and_names_repeat_everything(void **state)
+static void the_same_seed_and_names_repeat_everything(void **)
 {
-    (void)state;
     assert_int_equal(count_differences(&stormy, "node1", "node2", &stormy, "node1", "node2"), 0);
 }
 
-static void another_seed_or_name_gives_other_faults(void **state)
+static void another_seed_or_name_gives_other_faults(void **)
 {
-    (void)state;
     struct fault_settings reseeded = stormy;
 
     reseeded.seed++;
@@ -119,9 +115,8 @@ static void another_seed_or_name_gives_other_faults(void **state)
     assert_true(count_differences(&stormy, "node1", "node2", &stormy, "node2", "node1") > 50);
 }
 
-static void loss_and_duplicates_have_the_configured_frequency(void **state)
+static void loss_and_duplicates_have_the_configured_frequency(void **)
 {
-    (void)state;
     static struct faults faults;
     struct fault_settings settings = {.loss = 0.05, .duplicate = 0.01, .seed = 42};
     unsigned lost = 0;
@@ -138,9 +133,8 @@ static void loss_and_duplicates_have_the_configured_frequency(void **state)
     assert_in_range(doubled, 280, 480); /* those not lost; five standard deviations are 97 */
 }
 
-static void probabilities_of_0_and_1_are_exact(void **state)
+static void probabilities_of_0_and_1_are_exact(void **)
 {
-    (void)state;
     static struct faults faults;
     struct fault_settings settings = {.loss = 1, .duplicate = 1, .seed = 1};
 
@@ -162,9 +156,8 @@ static void probabilities_of_0_and_1_are_exact(void **state)
     }
 }
 
-static void delays_are_uniform_and_both_ends_are_drawn(void **state)
+static void delays_are_uniform_and_both_ends_are_drawn(void **)
 {
-    (void)state;
     static struct faults faults;
     unsigned counts[2][10] = {{0}};
 
@@ -183,9 +176,8 @@ static void delays_are_uniform_and_both_ends_are_drawn(void **state)
     }
 }
 
-static void changing_one_probability_leaves_the_other_decisions(void **state)
+static void changing_one_probability_leaves_the_other_decisions(void **)
 {
-    (void)state;
     static struct faults before;
     static struct faults after;
     struct fault_settings settings = stormy;
@@ -203,9 +195,8 @@ static void changing_one_probability_leaves_the_other_decisions(void **state)
     }
 }
 
-static void a_message_that_overtakes_is_not_overtaken_itself(void **state)
+static void a_message_that_overtakes_is_not_overtaken_itself(void **)
 {
-    (void)state;
     static struct faults always;
     static struct faults sometimes;
     struct fault_settings settings = {.reorder = 1, .seed = 42};
@@ -225,9 +216,8 @@ static void a_message_that_overtakes_is_not_overtaken_itself(void **state)
     assert_in_range(overtaken, 3360, 3920); /* one in eleven; five standard deviations are less than 280 */
 }
 
-static void being_overtaken_changes_no_other_decision(void **state)
+static void being_overtaken_changes_no_other_decision(void **)
 {
-    (void)state;
     static struct faults before;
     static struct faults after;
     struct fault_settings settings = stormy;
@@ -254,9 +244,8 @@ static bool is_cut(const char *partition, const char *sender, const char *self)
     return plan.cut;
 }
 
-static void a_partition_cuts_between_groups_in_both_directions(void **state)
+static void a_partition_cuts_between_groups_in_both_directions(void **)
 {
-    (void)state;
     assert_true(is_cut("node1,node2|node3", "node1", "node3"));
     assert_true(is_cut("node1,node2|node3", "node3", "node2"));
     assert_false(is_cut("node1,node2|node3", "node1", "node2"));
@@ -265,18 +254,16 @@ static void a_partition_cuts_between_groups_in_both_directions(void **state)
     assert_true(is_cut("a|b|c", "c", "b"));
 }
 
-static void a_node_in_no_group_receives_from_all(void **state)
+static void a_node_in_no_group_receives_from_all(void **)
 {
-    (void)state;
     assert_false(is_cut("node1,node2|node3", "node4", "node1"));
     assert_false(is_cut("node1,node2|node3", "node3", "node4"));
     assert_false(is_cut("", "node1", "node2"));
     assert_false(is_cut("node1,node2", "node1", "node2"));
 }
 
-static void a_name_in_a_partition_is_a_whole_name(void **state)
+static void a_name_in_a_partition_is_a_whole_name(void **)
 {
-    (void)state;
     assert_false(is_cut("node1|node3", "node", "node3"));
     assert_false(is_cut("node1|node3", "node11", "node3"));
     assert_false(is_cut("node1|node3", "node1,", "node3"));
@@ -285,9 +272,8 @@ static void a_name_in_a_partition_is_a_whole_name(void **state)
     assert_false(is_cut("node1|node3", "", "node3"));
 }
 
-static void a_healed_partition_does_not_change_later_decisions(void **state)
+static void a_healed_partition_does_not_change_later_decisions(void **)
 {
-    (void)state;
     static struct faults cut;
     static struct faults whole;
     struct fault_settings settings = stormy;

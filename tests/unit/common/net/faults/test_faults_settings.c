@@ -11,7 +11,7 @@
 /* Sets one value. A refusal must name the setting and change nothing. */
 static int set(struct fault_settings *settings, const char *name, struct text value)
 {
-    struct error error = {0};
+    struct error error = {};
     struct fault_settings before = *settings;
     int code = fault_settings_set(settings, name, value, &error);
     assert_int_equal(code, error.code);
@@ -26,7 +26,7 @@ static int set(struct fault_settings *settings, const char *name, struct text va
 
 static void assert_delay(const char *value, uint32_t low, uint32_t high)
 {
-    struct fault_settings settings = {0};
+    struct fault_settings settings = {};
     assert_int_equal(set(&settings, "NET_DELAY_MS", text_of(value)), 0);
     assert_int_equal(settings.delay_min_ms, low);
     assert_int_equal(settings.delay_max_ms, high);
@@ -35,21 +35,20 @@ static void assert_delay(const char *value, uint32_t low, uint32_t high)
 static void assert_all_refused(const char *name, const char *const *values)
 {
     struct fault_settings settings = {.delay_max_ms = 3, .loss = 0.5, .partition = "a|b", .seed = 9};
-    for (size_t i = 0; values[i] != NULL; i++) {
+    for (size_t i = 0; values[i] != nullptr; i++) {
         if (set(&settings, name, text_of(values[i])) == 0) {
             fail_msg("%s=%s is accepted", name, values[i]);
         }
     }
 }
 
-static void a_delay_is_one_number_or_two_of_at_most_a_minute(void **state)
+static void a_delay_is_one_number_or_two_of_at_most_a_minute(void **)
 {
-    (void)state;
     static const char *const wrong[] = {
-        "",    "-",    "30-0",   "0-60001", "60001",      "-5",           "5-",
-        "1.5", "0--5", "0-30-5", "0-30 ms", " 5",         "5 ",           "10ms-30",
-        "ms",  "0,30", "+5",     "0x10",    "4294967296", "0-4294967297", "18446744073709551617",
-        NULL};
+        "",     "-",    "30-0",   "0-60001", "60001",      "-5",           "5-",
+        "1.5",  "0--5", "0-30-5", "0-30 ms", " 5",         "5 ",           "10ms-30",
+        "ms",   "0,30", "+5",     "0x10",    "4294967296", "0-4294967297", "18446744073709551617",
+        nullptr};
 
     assert_delay("0", 0, 0);
     assert_delay("10", 10, 10);
@@ -60,33 +59,31 @@ static void a_delay_is_one_number_or_two_of_at_most_a_minute(void **state)
     assert_all_refused("NET_DELAY_MS", wrong);
 }
 
-static void a_probability_is_from_0_to_1(void **state)
+static void a_probability_is_from_0_to_1(void **)
 {
-    (void)state;
     static const char *const right[] = {"0", "1", "0.05", "1.0", "1e-3", "0.000"};
-    static const char *const wrong[] = {"",   "-0.1", "1.0001", "2",      "nan",  "NAN", "inf", "0.5x",
-                                        "5%", "0,5",  "x",      "0x1p-2", " 0.5", "+1",  NULL};
+    static const char *const wrong[] = {"",   "-0.1", "1.0001", "2",      "nan",  "NAN", "inf",  "0.5x",
+                                        "5%", "0,5",  "x",      "0x1p-2", " 0.5", "+1",  nullptr};
 
     for (size_t i = 0; i < COUNT_OF(right); i++) {
-        struct fault_settings settings = {0};
+        struct fault_settings settings = {};
         assert_int_equal(set(&settings, "NET_LOSS", text_of(right[i])), 0);
-        assert_true(settings.loss == strtod(right[i], NULL));
+        assert_true(settings.loss == strtod(right[i], nullptr));
         assert_int_equal(set(&settings, "NET_DUPLICATE", text_of(right[i])), 0);
-        assert_true(settings.duplicate == strtod(right[i], NULL));
+        assert_true(settings.duplicate == strtod(right[i], nullptr));
         assert_int_equal(set(&settings, "NET_REORDER", text_of(right[i])), 0);
-        assert_true(settings.reorder == strtod(right[i], NULL));
+        assert_true(settings.reorder == strtod(right[i], nullptr));
     }
     assert_all_refused("NET_LOSS", wrong);
     assert_all_refused("NET_DUPLICATE", wrong);
     assert_all_refused("NET_REORDER", wrong);
 }
 
-static void a_seed_is_any_number_of_64_bits_and_none_beyond(void **state)
+static void a_seed_is_any_number_of_64_bits_and_none_beyond(void **)
 {
-    (void)state;
     static const char *const wrong[] = {
-        "", "-1", "+1", "1.0", "18446744073709551616", "99999999999999999999999", "0x1", " 1", "1 ", NULL};
-    struct fault_settings settings = {0};
+        "", "-1", "+1", "1.0", "18446744073709551616", "99999999999999999999999", "0x1", " 1", "1 ", nullptr};
+    struct fault_settings settings = {};
 
     assert_int_equal(set(&settings, "NET_SEED", TEXT("18446744073709551615")), 0);
     assert_true(settings.seed == UINT64_MAX);
@@ -95,9 +92,8 @@ static void a_seed_is_any_number_of_64_bits_and_none_beyond(void **state)
     assert_all_refused("NET_SEED", wrong);
 }
 
-static void a_partition_is_groups_of_node_names(void **state)
+static void a_partition_is_groups_of_node_names(void **)
 {
-    (void)state;
     static const char *const right[] = {"", "node1", "node1,node2", "node1|node2",
                                         "node1,node2|node3|a.b_c-d"};
     static const char *const wrong[] = {"|",
@@ -114,7 +110,7 @@ static void a_partition_is_groups_of_node_names(void **state)
                                         "a;b",
                                         "node1|node1",
                                         "a,b|c,a",
-                                        NULL};
+                                        nullptr};
 
     for (size_t i = 0; i < COUNT_OF(right); i++) {
         struct fault_settings settings = {.partition = "something longer that was there before"};
@@ -124,15 +120,14 @@ static void a_partition_is_groups_of_node_names(void **state)
     assert_all_refused("NET_PARTITION", wrong);
 }
 
-static void a_partition_has_room_for_1023_bytes(void **state)
+static void a_partition_has_room_for_1023_bytes(void **)
 {
-    (void)state;
     char text[FAULTS_PARTITION_MAX + 2];
 
     for (size_t i = 0; i < sizeof text; i++) {
         text[i] = i % 50 == 49 ? ',' : 'n';
     }
-    struct fault_settings settings = {0};
+    struct fault_settings settings = {};
     assert_int_equal(set(&settings, "NET_PARTITION", (struct text){text, FAULTS_PARTITION_MAX - 1}), 0);
     assert_int_equal(strlen(settings.partition), FAULTS_PARTITION_MAX - 1);
     assert_int_equal(set(&settings, "NET_PARTITION", (struct text){text, FAULTS_PARTITION_MAX}),
@@ -141,10 +136,9 @@ static void a_partition_has_room_for_1023_bytes(void **state)
                      ERROR_CONFIG);
 }
 
-static void a_value_is_checked_to_its_last_byte(void **state)
+static void a_value_is_checked_to_its_last_byte(void **)
 {
-    (void)state;
-    struct fault_settings settings = {0};
+    struct fault_settings settings = {};
     char text[3000];
 
     memset(text, '0', sizeof text);
@@ -157,19 +151,18 @@ static void a_value_is_checked_to_its_last_byte(void **state)
     assert_int_equal(set(&settings, "NET_DELAY_MS", TEXT("\0")), ERROR_CONFIG);
 }
 
-static void a_name_that_is_no_setting_is_refused(void **state)
+static void a_name_that_is_no_setting_is_refused(void **)
 {
-    (void)state;
     static const char *const names[] = {"", "NET", "net_loss", "NET_LOSS2", "NET_FAULTS_FILE"};
     for (size_t i = 0; i < COUNT_OF(names); i++) {
-        struct fault_settings settings = {0};
+        struct fault_settings settings = {};
         assert_int_equal(set(&settings, names[i], TEXT("0")), ERROR_CONFIG);
     }
 }
 
 static int read_json(struct fault_settings *settings, const char *json)
 {
-    struct error error = {0};
+    struct error error = {};
     struct fault_settings before = *settings;
     int code = fault_settings_read_json(settings, text_of(json), &error);
     assert_int_equal(code, error.code);
@@ -179,9 +172,8 @@ static int read_json(struct fault_settings *settings, const char *json)
     return code;
 }
 
-static void a_file_changes_only_the_settings_that_it_names(void **state)
+static void a_file_changes_only_the_settings_that_it_names(void **)
 {
-    (void)state;
     struct fault_settings settings = {.delay_max_ms = 3, .loss = 0.5, .partition = "a|b", .seed = 9};
 
     assert_int_equal(read_json(&settings, "{}"), 0);
@@ -199,9 +191,8 @@ static void a_file_changes_only_the_settings_that_it_names(void **state)
     assert_true(settings.seed == 11);
 }
 
-static void a_file_with_one_wrong_setting_changes_nothing(void **state)
+static void a_file_with_one_wrong_setting_changes_nothing(void **)
 {
-    (void)state;
     struct fault_settings settings = {.delay_max_ms = 3, .loss = 0.5, .partition = "a|b", .seed = 9};
 
     assert_int_equal(read_json(&settings, "{\"NET_LOSS\":0.1,\"NET_DUPLICATE\":2}"), ERROR_CONFIG);
@@ -212,15 +203,14 @@ static void a_file_with_one_wrong_setting_changes_nothing(void **state)
     assert_int_equal(read_json(&settings, ""), ERROR_NOT_JSON);
 }
 
-static void a_setting_is_a_string_or_a_number_and_nothing_else(void **state)
+static void a_setting_is_a_string_or_a_number_and_nothing_else(void **)
 {
-    (void)state;
     static const char *const wrong[] = {"null", "true", "false", "[]", "{}", "[0.5]"};
     static const char *const names[] = {"NET_DELAY_MS", "NET_LOSS",      "NET_DUPLICATE",
                                         "NET_REORDER",  "NET_PARTITION", "NET_SEED"};
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
         for (size_t j = 0; j < COUNT_OF(names); j++) {
-            struct fault_settings settings = {0};
+            struct fault_settings settings = {};
             char json[64];
             snprintf(json, sizeof json, "{\"%s\":%s}", names[j], wrong[i]);
             if (read_json(&settings, json) != ERROR_CONFIG) {
@@ -230,11 +220,10 @@ static void a_setting_is_a_string_or_a_number_and_nothing_else(void **state)
     }
 }
 
-static void a_setting_that_the_environment_lacks_is_off(void **state)
+static void a_setting_that_the_environment_lacks_is_off(void **)
 {
-    (void)state;
     struct fault_settings settings = {.loss = 0.7, .partition = "a|b"};
-    struct error error = {0};
+    struct error error = {};
 
     setenv("NET_DELAY_MS", "0-30", 1);
     setenv("NET_SEED", "42", 1);
@@ -253,9 +242,8 @@ static void a_setting_that_the_environment_lacks_is_off(void **state)
     unsetenv("NET_LOSS");
 }
 
-static void any_setting_but_the_seed_makes_the_network_bad(void **state)
+static void any_setting_but_the_seed_makes_the_network_bad(void **)
 {
-    (void)state;
     assert_false(fault_settings_active(&(struct fault_settings){.seed = 42}));
     assert_true(fault_settings_active(&(struct fault_settings){.delay_max_ms = 1}));
     assert_true(fault_settings_active(&(struct fault_settings){.loss = 1e-9}));
@@ -264,9 +252,8 @@ static void any_setting_but_the_seed_makes_the_network_bad(void **state)
     assert_true(fault_settings_active(&(struct fault_settings){.partition = "a|b"}));
 }
 
-static void settings_are_equal_only_if_all_fields_are(void **state)
+static void settings_are_equal_only_if_all_fields_are(void **)
 {
-    (void)state;
     struct fault_settings settings = {.delay_max_ms = 3, .loss = 0.5, .partition = "a|b", .seed = 9};
     struct fault_settings others[8];
 

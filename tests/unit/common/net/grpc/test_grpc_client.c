@@ -17,11 +17,8 @@ struct fixture {
     int status; /* the call's status; -1 until it ends */
 };
 
-static void on_call(struct grpc_server *server, struct grpc_call *call, struct text method,
-                    struct text request)
+static void on_call(struct grpc_server *, struct grpc_call *call, struct text, struct text request)
 {
-    (void)server;
-    (void)method;
     grpc_call_reply(call, request);
 }
 
@@ -76,9 +73,8 @@ static void close_all(struct fixture *fixture)
     unit_log_close(&fixture->log);
 }
 
-static void a_client_connects_before_its_first_call(void **state)
+static void a_client_connects_before_its_first_call(void **)
 {
-    (void)state;
     struct fixture fixture;
 
     open_all(&fixture);
@@ -99,14 +95,13 @@ static void a_client_connects_before_its_first_call(void **state)
 
 static bool waits_to_retry(const struct grpc_client *client)
 {
-    return client->connection == NULL && uv_is_active((const uv_handle_t *)&client->hub.timer);
+    return client->connection == nullptr && uv_is_active((const uv_handle_t *)&client->hub.timer);
 }
 
-static void a_client_retries_until_the_server_listens(void **state)
+static void a_client_retries_until_the_server_listens(void **)
 {
-    (void)state;
     struct fixture fixture;
-    struct ports ports = {0}; /* reserved, without a listener */
+    struct ports ports = {}; /* reserved, without a listener */
     struct error error;
 
     open_all(&fixture);

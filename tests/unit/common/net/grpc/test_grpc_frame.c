@@ -19,11 +19,10 @@ static enum grpc_status feed(struct grpc_reader *reader, struct text bytes, size
     return grpc_reader_end(reader, error);
 }
 
-static void a_message_is_read_from_any_pieces(void **state)
+static void a_message_is_read_from_any_pieces(void **)
 {
-    (void)state;
     const struct text bytes = TEXT("\0\0\0\0\x0bhello world");
-    struct grpc_reader reader = {0};
+    struct grpc_reader reader = {};
     struct error error;
 
     for (size_t piece = 1; piece <= bytes.length; piece++) {
@@ -34,10 +33,9 @@ static void a_message_is_read_from_any_pieces(void **state)
     buffer_free(&reader.message);
 }
 
-static void an_empty_message_is_a_message(void **state)
+static void an_empty_message_is_a_message(void **)
 {
-    (void)state;
-    struct grpc_reader reader = {0};
+    struct grpc_reader reader = {};
     struct error error;
 
     grpc_reader_start(&reader, 0);
@@ -46,9 +44,8 @@ static void an_empty_message_is_a_message(void **state)
     buffer_free(&reader.message);
 }
 
-static void anything_but_one_plain_message_is_refused(void **state)
+static void anything_but_one_plain_message_is_refused(void **)
 {
-    (void)state;
     const struct {
         struct text bytes;
         enum grpc_status status;
@@ -65,8 +62,8 @@ static void anything_but_one_plain_message_is_refused(void **state)
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         for (size_t piece = 1; piece <= 10; piece++) {
-            struct grpc_reader reader = {0};
-            struct error error = {0};
+            struct grpc_reader reader = {};
+            struct error error = {};
             grpc_reader_start(&reader, 6);
             assert_int_equal(feed(&reader, cases[i].bytes, piece, &error), cases[i].status);
             assert_true(strlen(error.text) > 0);
@@ -75,10 +72,9 @@ static void anything_but_one_plain_message_is_refused(void **state)
     }
 }
 
-static void an_announced_length_allocates_no_memory(void **state)
+static void an_announced_length_allocates_no_memory(void **)
 {
-    (void)state;
-    struct grpc_reader reader = {0};
+    struct grpc_reader reader = {};
     struct error error;
     const struct text begun = TEXT("\0\x3f\xff\xff\xffxyz"); /* three bytes of a gibibyte */
 
@@ -88,9 +84,8 @@ static void an_announced_length_allocates_no_memory(void **state)
     buffer_free(&reader.message);
 }
 
-static void a_frame_starts_with_its_length_in_big_endian(void **state)
+static void a_frame_starts_with_its_length_in_big_endian(void **)
 {
-    (void)state;
     static char message[0x01020304];
     char *frame = grpc_frame_new((struct text){message, sizeof message}, 0);
 
@@ -98,9 +93,8 @@ static void a_frame_starts_with_its_length_in_big_endian(void **state)
     free(frame);
 }
 
-static void timeouts_have_a_number_and_a_unit(void **state)
+static void timeouts_have_a_number_and_a_unit(void **)
 {
-    (void)state;
     const struct {
         struct text text;
         uint64_t milliseconds;
@@ -121,9 +115,8 @@ static void timeouts_have_a_number_and_a_unit(void **state)
     }
 }
 
-static void a_timeout_survives_a_round_trip(void **state)
+static void a_timeout_survives_a_round_trip(void **)
 {
-    (void)state;
     const uint64_t values[] = {0, 1, 999, 1000, 1001, 10000, 99999999, 100000000, UINT64_C(99999999000)};
     char text[GRPC_TIMEOUT_LENGTH + 1];
     uint64_t milliseconds;
@@ -138,11 +131,10 @@ static void a_timeout_survives_a_round_trip(void **state)
     assert_string_equal(text, "99999999S");
 }
 
-static void status_messages_are_percent_encoded(void **state)
+static void status_messages_are_percent_encoded(void **)
 {
-    (void)state;
-    struct buffer encoded = {0};
-    struct buffer decoded = {0};
+    struct buffer encoded = {};
+    struct buffer decoded = {};
 
     grpc_sentence_encode(&encoded, TEXT("100% n\xc3\xa3o\n\x7f~ "));
     assert_text_equal(buffer_text(&encoded), TEXT("100%25 n%C3%A3o%0A%7F~ "));
@@ -165,9 +157,8 @@ static void status_messages_are_percent_encoded(void **state)
     buffer_free(&decoded);
 }
 
-static void only_the_content_types_of_grpc_are_accepted(void **state)
+static void only_the_content_types_of_grpc_are_accepted(void **)
 {
-    (void)state;
     assert_true(grpc_content_type_is_grpc(TEXT("application/grpc")));
     assert_true(grpc_content_type_is_grpc(TEXT("application/grpc+json")));
     assert_true(grpc_content_type_is_grpc(TEXT("Application/gRPC;x=y")));
@@ -176,9 +167,8 @@ static void only_the_content_types_of_grpc_are_accepted(void **state)
     assert_false(grpc_content_type_is_grpc(TEXT("")));
 }
 
-static void statuses_have_names(void **state)
+static void statuses_have_names(void **)
 {
-    (void)state;
     assert_string_equal(grpc_status_name(GRPC_OK), "OK");
     assert_string_equal(grpc_status_name(GRPC_DEADLINE_EXCEEDED), "DEADLINE_EXCEEDED");
     assert_string_equal(grpc_status_name(16), "UNAUTHENTICATED");

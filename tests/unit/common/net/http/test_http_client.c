@@ -19,11 +19,8 @@ struct fixture {
 static unsigned attempts;
 
 /* Replaces the C library's function, for libuv too. The type of the address is glibc's. */
-int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length)
+int connect(int, __CONST_SOCKADDR_ARG, socklen_t)
 {
-    (void)fd;
-    (void)address;
-    (void)length;
     attempts++;
     errno = ENETUNREACH;
     return -1;
@@ -32,7 +29,7 @@ int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length)
 static void call(struct fixture *fixture)
 {
     fixture->calling = true;
-    http_client_call(&fixture->client, &fixture->call, "GET", "/", (struct text){0}, 60000);
+    http_client_call(&fixture->client, &fixture->call, "GET", "/", (struct text){}, 60000);
     fixture->calling = false;
 }
 
@@ -48,9 +45,8 @@ static void on_done(struct http_call *http_call, const struct http_response *res
     }
 }
 
-static void an_immediate_failure_to_connect_ends_each_call_once(void **state)
+static void an_immediate_failure_to_connect_ends_each_call_once(void **)
 {
-    (void)state;
     static struct fixture fixture = {.wanted = 1000, .call.on_done = on_done};
     struct error error;
 

@@ -9,9 +9,8 @@ struct request {
     bool is_cross_site;
 };
 
-static void cross_site_requests_are_recognised(void **state)
+static void cross_site_requests_are_recognised(void **)
 {
-    (void)state;
     static const struct request requests[] = {
         {"POST", "Host: localhost:8001\n", false}, /* curl */
         {"POST", "Host: localhost:8001\nOrigin: http://localhost:8001\n", false},
@@ -36,9 +35,8 @@ static void cross_site_requests_are_recognised(void **state)
     }
 }
 
-static void a_long_origin_is_compared_to_its_end(void **state)
+static void a_long_origin_is_compared_to_its_end(void **)
 {
-    (void)state;
     char headers[600];
 
     snprintf(headers, sizeof headers, "Host:%0224d\nOrigin:http://%0224d\n", 1, 2);

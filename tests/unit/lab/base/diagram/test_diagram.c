@@ -6,9 +6,8 @@
 
 static struct buffer html;
 
-static int free_html(void **state)
+static int free_html(void **)
 {
-    (void)state;
     buffer_free(&html);
     return 0;
 }
@@ -21,13 +20,13 @@ static const char *draw(struct diagram *diagram)
     return buffer_string(&html);
 }
 
-/* Returns the label without its tags, and with "|" after each cell. `neighbour` may be NULL. */
+/* Returns the label without its tags, and with "|" after each cell. `neighbour` may be nullptr. */
 static const char *shorten(const char *text, const char *neighbour, size_t columns)
 {
     struct label label = {text, "node1", columns};
-    struct buffer tagged = {0};
+    struct buffer tagged = {};
 
-    label_add_neighbour(&label, neighbour != NULL ? neighbour : "");
+    label_add_neighbour(&label, neighbour != nullptr ? neighbour : "");
     bool omits = label_write(&label, &tagged);
     buffer_clear(&html);
     for (struct text rest = buffer_text(&tagged); rest.length > 0;) {
@@ -41,10 +40,9 @@ static const char *shorten(const char *text, const char *neighbour, size_t colum
 
 /* ---- arrows ---- */
 
-static void a_message_that_is_overtaken_crosses_the_other(void **state)
+static void a_message_that_is_overtaken_crosses_the_other(void **)
 {
-    (void)state;
-    struct diagram diagram = {0};
+    struct diagram diagram = {};
 
     size_t slow = diagram_send(&diagram, "a", "b", "slow");
     diagram_mark(&diagram, "a", DIAGRAM_EVENT, "timer");
@@ -57,10 +55,9 @@ static void a_message_that_is_overtaken_crosses_the_other(void **state)
     assert_null(strstr(picture, "travels"));
 }
 
-static void a_message_in_transit_ends_at_its_receiver(void **state)
+static void a_message_in_transit_ends_at_its_receiver(void **)
 {
-    (void)state;
-    struct diagram diagram = {0};
+    struct diagram diagram = {};
 
     diagram_add_process(&diagram, "a");
     diagram_add_process(&diagram, "b");
@@ -70,9 +67,8 @@ static void a_message_in_transit_ends_at_its_receiver(void **state)
     assert_non_null(strstr(arrow, "<line x1=\"87.5%\" y1=\"0%\" x2=\"12.5%\" y2=\"100%\"/>"));
 }
 
-static void a_failing_run_folds_the_messages_that_never_arrived(void **state)
+static void a_failing_run_folds_the_messages_that_never_arrived(void **)
 {
-    (void)state;
     struct diagram diagram = {.is_failure = true};
 
     diagram_send(&diagram, "a", "b", "ask n=1");
@@ -84,9 +80,8 @@ static void a_failing_run_folds_the_messages_that_never_arrived(void **state)
     assert_non_null(strstr(picture, "<p>a → c: ask n=2</p>"));
 }
 
-static void a_failure_has_a_cross_and_names_its_steps(void **state)
+static void a_failure_has_a_cross_and_names_its_steps(void **)
 {
-    (void)state;
     struct diagram diagram = {.is_failure = true};
     size_t message = diagram_send(&diagram, "a", "b", "pay");
 
@@ -108,9 +103,8 @@ static void a_failure_has_a_cross_and_names_its_steps(void **state)
     assert_non_null(strstr(page, "\"arrives again kind4\" style=\"grid-row:2/4\""));
 }
 
-static void only_the_last_events_are_drawn(void **state)
+static void only_the_last_events_are_drawn(void **)
 {
-    (void)state;
     struct diagram diagram = {.events_max = 1};
 
     diagram_mark(&diagram, "a", DIAGRAM_CRASH, "first");
@@ -123,42 +117,39 @@ static void only_the_last_events_are_drawn(void **state)
 
 /* ---- labels ---- */
 
-static void a_label_keeps_the_field_in_which_its_neighbour_differs(void **state)
+static void a_label_keeps_the_field_in_which_its_neighbour_differs(void **)
 {
-    (void)state;
     const char *text = "Append term=1 leader=node1 previous=4 commit=2";
 
-    assert_string_equal(shorten(text, NULL, 80), text);
-    assert_string_equal(shorten(text, NULL, 40), "Append term=1 previous=4 commit=2 (more)");
+    assert_string_equal(shorten(text, nullptr, 80), text);
+    assert_string_equal(shorten(text, nullptr, 40), "Append term=1 previous=4 commit=2 (more)");
     assert_string_equal(shorten(text, "Append term=1 leader=node1 previous=4 commit=3", 1),
                         "Append commit=2 (more)");
     assert_string_equal(shorten(text, "Vote term=2", 1), "Append (more)");
 }
 
-static void a_remark_displaces_no_field(void **state)
+static void a_remark_displaces_no_field(void **)
 {
-    (void)state;
     const char *late = "accept #1 ballot=11 (SET x A) (sent before the restart)";
 
     assert_string_equal(shorten(late, "accept #1 ballot=11 (SET x B)", 40), late);
 }
 
-static void a_list_becomes_cells(void **state)
+static void a_list_becomes_cells(void **)
 {
-    (void)state;
     const char *list = "log = [1,2,3,4,5,6,7,8,9,10,11,12]";
 
-    assert_string_equal(shorten("a e=[{term=1 value=a},{term=2 value=b}]", NULL, 80), "a e=1 a|2 b| (more)");
-    assert_string_equal(shorten("log = [[1,a],[1,\"b, c\"]]", NULL, 80), "log = 1 a|1 &quot;b, c&quot;|");
-    assert_string_equal(shorten("log = [{'term': 1}, {'term': 2}]", NULL, 80), "log = 1|2| (more)");
-    assert_string_equal(shorten("a clock={n1=0 n2=[1,2]}", NULL, 80), "a clock=n1=0|n2=[1,2]|");
-    assert_string_equal(shorten(list, NULL, 80), "log = +4|5|6|7|8|9|10|11|12| (more)");
+    assert_string_equal(shorten("a e=[{term=1 value=a},{term=2 value=b}]", nullptr, 80),
+                        "a e=1 a|2 b| (more)");
+    assert_string_equal(shorten("log = [[1,a],[1,\"b, c\"]]", nullptr, 80), "log = 1 a|1 &quot;b, c&quot;|");
+    assert_string_equal(shorten("log = [{'term': 1}, {'term': 2}]", nullptr, 80), "log = 1|2| (more)");
+    assert_string_equal(shorten("a clock={n1=0 n2=[1,2]}", nullptr, 80), "a clock=n1=0|n2=[1,2]|");
+    assert_string_equal(shorten(list, nullptr, 80), "log = +4|5|6|7|8|9|10|11|12| (more)");
     assert_string_equal(shorten(list, "log = [1,7]", 80), "log = +1|2|3|4|5|6|7|8|9|+3| (more)");
 }
 
-static void odd_texts_stay_as_they_are(void **state)
+static void odd_texts_stay_as_they_are(void **)
 {
-    (void)state;
     const char *const texts[] = {"", "=", "a=[", "a=] b=[] =c", "[]", "((( x", "]]] x=1"};
 
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
@@ -166,14 +157,13 @@ static void odd_texts_stay_as_they_are(void **state)
     }
 }
 
-static void markup_in_texts_is_escaped(void **state)
+static void markup_in_texts_is_escaped(void **)
 {
-    (void)state;
-    struct diagram diagram = {0};
+    struct diagram diagram = {};
 
     diagram_set_margin(&diagram, "<u>");
     diagram_lose(&diagram, diagram_send(&diagram, "<u>", "<u>", "<u>&\x01\xff <u>=[{<u>=<u>}]"));
-    diagram_mark(&diagram, NULL, DIAGRAM_EVENT, "<u>");
+    diagram_mark(&diagram, nullptr, DIAGRAM_EVENT, "<u>");
     for (int i = 0; i < 9; i++) {
         diagram_send(&diagram, "<u>", "b", "<u>");
     }

@@ -34,9 +34,8 @@ static int complete(struct schedule *schedule, struct error *error)
     return code;
 }
 
-static void a_time_is_a_number_with_s_or_ms(void **state)
+static void a_time_is_a_number_with_s_or_ms(void **)
 {
-    (void)state;
     static const struct {
         const char *text;
         uint32_t ms;
@@ -63,10 +62,9 @@ static void a_time_is_a_number_with_s_or_ms(void **state)
     }
 }
 
-static void events_are_sorted_by_time(void **state)
+static void events_are_sorted_by_time(void **)
 {
-    (void)state;
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, "node3@2s-4s", &error), 0);
@@ -80,10 +78,9 @@ static void events_are_sorted_by_time(void **state)
         "resume node3 at 4000, restart node2 at 4000");
 }
 
-static void a_start_without_a_unit_has_the_unit_of_its_end(void **state)
+static void a_start_without_a_unit_has_the_unit_of_its_end(void **)
 {
-    (void)state;
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, "node1@200-500ms", &error), 0);
@@ -96,16 +93,15 @@ static void a_start_without_a_unit_has_the_unit_of_its_end(void **state)
                   "pause node2 at 2000, resume node2 at 4000, pause node1 at 90000, resume node1 at 95000");
 }
 
-static void malformed_kills_and_pauses_are_refused(void **state)
+static void malformed_kills_and_pauses_are_refused(void **)
 {
-    (void)state;
     static const char *const kills[] = {"",           "node2",       "node2@",    "@5s",
                                         "node2@5",    "node2@5s-6s", "node2@x",   "node2@5s ",
                                         "node2 @5s@", "5s",          "node2@-5s", "" TOO_LONG "@5s"};
     static const char *const pauses[] = {"node2",       "node2@5",        "node2@5s-",       "node2@-5s",
                                          "node2@4s-2s", "node2@2s-2s",    "node2@2s-4",      "node2@2-4",
                                          "@2s-4s",      "node2@2s-4s-6s", "node2@500ms-0.2s"};
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     for (size_t i = 0; i < COUNT_OF(kills); i++) {
@@ -124,10 +120,9 @@ static void malformed_kills_and_pauses_are_refused(void **state)
     assert_int_equal(schedule.count, 0);
 }
 
-static void an_unknown_target_is_refused_with_the_list_of_members(void **state)
+static void an_unknown_target_is_refused_with_the_list_of_members(void **)
 {
-    (void)state;
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_KILL, "node4@1s", &error), 0);
@@ -140,51 +135,49 @@ static void an_unknown_target_is_refused_with_the_list_of_members(void **state)
 static int check(const char *const *kills, const char *const *pauses, const char *restart_after,
                  struct error *error)
 {
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     uint32_t after_ms;
 
-    for (; *kills != NULL; kills++) {
+    for (; *kills != nullptr; kills++) {
         assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_KILL, *kills, error), 0);
     }
-    for (; *pauses != NULL; pauses++) {
+    for (; *pauses != nullptr; pauses++) {
         assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, *pauses, error), 0);
     }
-    if (restart_after != NULL) {
+    if (restart_after != nullptr) {
         assert_int_equal(schedule_read_time("restart-after", restart_after, &after_ms, error), 0);
         assert_int_equal(schedule_add_restarts(&schedule, after_ms, error), 0);
     }
     return complete(&schedule, error);
 }
 
-#define LIST(...) ((const char *const[]){__VA_ARGS__, NULL})
-#define NOTHING   ((const char *const[]){NULL})
+#define LIST(...) ((const char *const[]){__VA_ARGS__, nullptr})
+#define NOTHING   ((const char *const[]){nullptr})
 
-static void a_dead_or_paused_member_cannot_be_killed_or_paused(void **state)
+static void a_dead_or_paused_member_cannot_be_killed_or_paused(void **)
 {
-    (void)state;
     struct error error;
 
-    assert_int_equal(check(LIST("node1@1s", "node1@2s"), NOTHING, NULL, &error), ERROR_CONFIG);
+    assert_int_equal(check(LIST("node1@1s", "node1@2s"), NOTHING, nullptr, &error), ERROR_CONFIG);
     assert_non_null(strstr(error.text, "node1"));
     assert_non_null(strstr(error.text, "down"));
     assert_int_equal(check(LIST("node1@1s", "node1@2s"), NOTHING, "500ms", &error), 0);
     assert_int_equal(check(LIST("node1@1s", "node1@2s"), NOTHING, "1500ms", &error), ERROR_CONFIG);
 
-    assert_int_equal(check(LIST("node1@1s"), LIST("node1@2s-3s"), NULL, &error), ERROR_CONFIG);
+    assert_int_equal(check(LIST("node1@1s"), LIST("node1@2s-3s"), nullptr, &error), ERROR_CONFIG);
     assert_int_equal(check(LIST("node1@1s"), LIST("node1@2s-3s"), "500ms", &error), 0);
-    assert_int_equal(check(LIST("node1@2500ms"), LIST("node1@2s-3s"), NULL, &error), ERROR_CONFIG);
+    assert_int_equal(check(LIST("node1@2500ms"), LIST("node1@2s-3s"), nullptr, &error), ERROR_CONFIG);
 
-    assert_int_equal(check(NOTHING, LIST("node1@1s-3s", "node1@2s-4s"), NULL, &error), ERROR_CONFIG);
+    assert_int_equal(check(NOTHING, LIST("node1@1s-3s", "node1@2s-4s"), nullptr, &error), ERROR_CONFIG);
     assert_non_null(strstr(error.text, "paused"));
-    assert_int_equal(check(NOTHING, LIST("node1@1s-2s", "node1@2s-4s"), NULL, &error), 0);
+    assert_int_equal(check(NOTHING, LIST("node1@1s-2s", "node1@2s-4s"), nullptr, &error), 0);
 
     assert_int_equal(check(LIST("node1@1s"), NOTHING, "0s", &error), 0);
 }
 
-static void the_number_of_events_is_bounded(void **state)
+static void the_number_of_events_is_bounded(void **)
 {
-    (void)state;
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     for (unsigned i = 0; i < SCHEDULE_EVENTS_MAX; i++) {
@@ -194,11 +187,10 @@ static void the_number_of_events_is_bounded(void **state)
     assert_int_equal(schedule_add_restarts(&schedule, 1, &error), ERROR_CONFIG);
 }
 
-static void partitions_must_not_overlap(void **state)
+static void partitions_must_not_overlap(void **)
 {
-    (void)state;
     static const char *const bad[] = {"node1,node9@1s-2s", "@1s-2s", "node1@2s-1s", "node1@1"};
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PARTITION, "node1,sequencer@2s-3s", &error), 0);
@@ -213,7 +205,7 @@ static void partitions_must_not_overlap(void **state)
     assert_non_null(strstr(error.text, "the network is already partitioned at that time"));
 
     for (size_t i = 0; i < COUNT_OF(bad); i++) {
-        struct schedule fresh = {0};
+        struct schedule fresh = {};
         int code = schedule_add_asked(&fresh, SCHEDULE_PARTITION, bad[i], &error);
         if (code == 0) {
             code = complete(&fresh, &error);
@@ -222,10 +214,9 @@ static void partitions_must_not_overlap(void **state)
     }
 }
 
-static void an_event_with_a_duration_ends_after_it(void **state)
+static void an_event_with_a_duration_ends_after_it(void **)
 {
-    (void)state;
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_PAUSE, "node1@1s-2s", &error), 0);
@@ -240,9 +231,8 @@ static void an_event_with_a_duration_ends_after_it(void **state)
                              "partition node3 at 4000, resume node2 at 4500, heal node3 at 5500");
 }
 
-static void events_of_the_same_target_are_recognised(void **state)
+static void events_of_the_same_target_are_recognised(void **)
 {
-    (void)state;
     const struct schedule_event kill = {.action = SCHEDULE_KILL, .target = "node1"};
     const struct schedule_event restart = {.action = SCHEDULE_RESTART, .target = "node1"};
     const struct schedule_event pause = {.action = SCHEDULE_PAUSE, .target = "node2"};
@@ -257,10 +247,9 @@ static void events_of_the_same_target_are_recognised(void **state)
     assert_true(schedule_concern_same(&cut, &heal));
 }
 
-static void leader_and_broker_are_resolved_for_each_part(void **state)
+static void leader_and_broker_are_resolved_for_each_part(void **)
 {
-    (void)state;
-    struct schedule schedule = {0};
+    struct schedule schedule = {};
     struct error error;
 
     assert_int_equal(schedule_add_asked(&schedule, SCHEDULE_KILL, "leader@1s", &error), 0);

@@ -13,7 +13,7 @@
 static void expect_line(struct log_line_reader *reader, const char *line, const char *wanted)
 {
     struct log_record record;
-    struct buffer got = {0};
+    struct buffer got = {};
     enum log_line_kind kind = log_line_read(reader, text_of(line), &record);
 
     if (kind == LOG_LINE_RECORD) {
@@ -30,9 +30,8 @@ static void expect_line(struct log_line_reader *reader, const char *line, const 
     buffer_free(&got);
 }
 
-static void lines_of_the_original_systems_are_read(void **state)
+static void lines_of_the_original_systems_are_read(void **)
 {
-    (void)state;
     struct log_line_reader reader = {.file = "a"};
 
     expect_line(&reader,
@@ -49,9 +48,8 @@ static void lines_of_the_original_systems_are_read(void **state)
     log_line_reader_free(&reader);
 }
 
-static void null_fields_and_whole_floats_are_accepted(void **state)
+static void null_fields_and_whole_floats_are_accepted(void **)
 {
-    (void)state;
     struct log_line_reader reader = {.file = "a"};
 
     expect_line(&reader,
@@ -63,9 +61,8 @@ static void null_fields_and_whole_floats_are_accepted(void **state)
 }
 
 /* The text form omits quotes where it can. So 5 is a string in the chat, and a number in a store. */
-static void a_chat_message_is_always_a_string(void **state)
+static void a_chat_message_is_always_a_string(void **)
 {
-    (void)state;
     struct log_line_reader reader = {.file = "a"};
 
     expect_line(&reader,
@@ -79,9 +76,8 @@ static void a_chat_message_is_always_a_string(void **state)
     log_line_reader_free(&reader);
 }
 
-static void a_pattern_reads_any_program(void **state)
+static void a_pattern_reads_any_program(void **)
 {
-    (void)state;
     static const char pattern[] =
         "^(?:\\S+ +\\| )?(?<time>\\S+) (?:(?<send>out)|in|(?<stop>bye))(?: (?<sender>\\w+)#(?<seq>\\d+) "
         "(?<key>\\w+)=(?<value>.*))?$";

@@ -4,9 +4,8 @@
 #include "common/system/clock.h"
 #include "tests/unit/unit.h"
 
-static void each_form_gives_its_instant(void **state)
+static void each_form_gives_its_instant(void **)
 {
-    (void)state;
     static const struct {
         const char *text, *iso;
     } times[] = {
@@ -37,26 +36,24 @@ static void each_form_gives_its_instant(void **state)
         int64_t expected = 0;
         int64_t wall_us = -1;
         assert_true(clock_parse_any(text_of(times[i].iso), &expected));
-        if (log_time_read(text_of(times[i].text), &(struct date_habits){0}, &wall_us) != LOG_TIME_OF_CLOCK ||
+        if (log_time_read(text_of(times[i].text), &(struct date_habits){}, &wall_us) != LOG_TIME_OF_CLOCK ||
             wall_us != expected) {
             fail_msg("%s: %lld", times[i].text, (long long)wall_us);
         }
     }
 }
 
-static void small_numbers_are_counters(void **state)
+static void small_numbers_are_counters(void **)
 {
-    (void)state;
     int64_t wall_us = 0;
 
-    assert_int_equal(log_time_read(TEXT("17"), &(struct date_habits){0}, &wall_us), LOG_TIME_COUNTER);
-    assert_int_equal(log_time_read(TEXT(" 3.25"), &(struct date_habits){0}, &wall_us), LOG_TIME_COUNTER);
+    assert_int_equal(log_time_read(TEXT("17"), &(struct date_habits){}, &wall_us), LOG_TIME_COUNTER);
+    assert_int_equal(log_time_read(TEXT(" 3.25"), &(struct date_habits){}, &wall_us), LOG_TIME_COUNTER);
     assert_int_equal(wall_us, 0);
 }
 
-static void other_texts_are_unknown(void **state)
+static void other_texts_are_unknown(void **)
 {
-    (void)state;
     static const char *const texts[] = {"",
                                         "yesterday",
                                         "26/12/2026",
@@ -68,7 +65,7 @@ static void other_texts_are_unknown(void **state)
     int64_t wall_us = 0;
 
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        if (log_time_read(text_of(texts[i]), &(struct date_habits){0}, &wall_us) != LOG_TIME_UNKNOWN) {
+        if (log_time_read(text_of(texts[i]), &(struct date_habits){}, &wall_us) != LOG_TIME_UNKNOWN) {
             fail_msg("%s", texts[i]);
         }
     }
@@ -84,11 +81,10 @@ static void expect_date(struct date_habits *habits, const char *text, const char
     assert_int_equal(wall_us, expected);
 }
 
-static void an_ambiguous_date_has_the_order_of_the_others(void **state)
+static void an_ambiguous_date_has_the_order_of_the_others(void **)
 {
-    (void)state;
-    struct date_habits american = {0};
-    struct date_habits brazilian = {0};
+    struct date_habits american = {};
+    struct date_habits brazilian = {};
     int64_t wall_us;
 
     expect_date(&american, "01/13/2027 00:00:01", "2027-01-13T00:00:01Z");

@@ -96,22 +96,19 @@ static enum cell_outcome judge_answers(const char *clients, bool was_slow)
                                                  .node2 = START(0, "node2")});
 }
 
-static void a_silence_that_began_before_the_kill_proves_nothing(void **state)
+static void a_silence_that_began_before_the_kill_proves_nothing(void **)
 {
-    (void)state;
     assert_int_equal(judge_answers(ANSWERED_BEFORE UNANSWERED, false), CELL_VIOLATED);
     assert_int_equal(judge_answers(GET(1, "a") END(2, "a", "unknown") UNANSWERED, false), CELL_UNKNOWN);
 }
 
-static void a_silence_on_a_slow_machine_proves_nothing(void **state)
+static void a_silence_on_a_slow_machine_proves_nothing(void **)
 {
-    (void)state;
     assert_int_equal(judge_answers(ANSWERED_BEFORE UNANSWERED, true), CELL_UNKNOWN);
 }
 
-static void one_missing_answer_counts_unless_the_machine_was_slow(void **state)
+static void one_missing_answer_counts_unless_the_machine_was_slow(void **)
 {
-    (void)state;
     const char *two_of_three =
         ANSWERED_BEFORE GET(4, "c") END(4, "c", "ok") GET(4, "d") END(4, "d", "ok") UNANSWERED;
 
@@ -119,9 +116,8 @@ static void one_missing_answer_counts_unless_the_machine_was_slow(void **state)
     assert_int_equal(judge_answers(two_of_three, false), CELL_VIOLATED);
 }
 
-static void a_run_that_a_slow_machine_cut_short_is_not_judged(void **state)
+static void a_run_that_a_slow_machine_cut_short_is_not_judged(void **)
 {
-    (void)state;
     static struct matrix matrix;
     struct run_options run = run_options_default("parte1");
     struct error error;
@@ -158,18 +154,16 @@ static void a_run_that_a_slow_machine_cut_short_is_not_judged(void **state)
                                           .node1 = NODE1(last_key),                                          \
                                           .node2 = lines GETS_REST(last_key)})
 
-static void a_replica_that_was_empty_at_the_kill_proves_nothing(void **state)
+static void a_replica_that_was_empty_at_the_kill_proves_nothing(void **)
 {
-    (void)state;
     assert_int_equal(JUDGE_STATE("parte2", "z", EMPTY_AT_KILL GETS_X), CELL_UNKNOWN);
     assert_int_equal(JUDGE_STATE("parte3", "z", EMPTY_AT_KILL GETS_X), CELL_UNKNOWN);
     assert_int_equal(JUDGE_STATE("parte3", "z", HAS_X_AT_KILL GETS_X), CELL_HOLDS);
 }
 
 /* The broker repeats a delivery that the node had not acknowledged, or a client overwrites the key. */
-static void a_replica_without_recovery_does_not_survive_by_luck(void **state)
+static void a_replica_without_recovery_does_not_survive_by_luck(void **)
 {
-    (void)state;
     assert_int_equal(JUDGE_STATE("parte2", "z", HAS_X_AT_KILL), CELL_VIOLATED);
     assert_int_equal(JUDGE_STATE("parte2", "z", HAS_X_AT_KILL GETS_X), CELL_UNKNOWN);
     assert_int_equal(JUDGE_STATE("parte2", "x", HAS_X_AT_KILL), CELL_UNKNOWN);
@@ -188,9 +182,8 @@ static enum cell_outcome judge_end(const char *node2)
                                                  .node2 = node2});
 }
 
-static void a_replica_that_stops_without_its_broker_has_lost_nothing(void **state)
+static void a_replica_that_stops_without_its_broker_has_lost_nothing(void **)
 {
-    (void)state;
     assert_int_equal(judge_end(HAS_X_AT_KILL GETS_X LINK(7, "disconnect") STOP("node2")), CELL_UNKNOWN);
     assert_int_equal(judge_end(HAS_X_AT_KILL GETS_X LINK(7, "disconnect") LINK(8, "connect") STOP("node2")),
                      CELL_VIOLATED);
@@ -207,7 +200,7 @@ static void a_replica_that_stops_without_its_broker_has_lost_nothing(void **stat
 static struct write_cost cost_of(const char *node1, const char *node2, const char *sequencer)
 {
     static struct matrix matrix;
-    struct run_options run = run_options_default(sequencer != NULL ? "parte3" : "parte2");
+    struct run_options run = run_options_default(sequencer != nullptr ? "parte3" : "parte2");
     struct error error;
 
     snprintf(run.directory, sizeof run.directory, "/tmp/ordem-test-XXXXXX");
@@ -222,7 +215,7 @@ static struct write_cost cost_of(const char *node1, const char *node2, const cha
     write_log(&run, "node1", node1);
     write_log(&run, "node2", START(0, "node2"));
     write_log(&run, "node2", node2);
-    if (sequencer != NULL) {
+    if (sequencer != nullptr) {
         write_log(&run, "sequencer", LINE(0, "sequencer", "start", "\"role\":\"sequencer\""));
         write_log(&run, "sequencer", sequencer);
     }
@@ -246,37 +239,33 @@ static void assert_cost(struct write_cost cost, int messages, int hops)
 #define IN_ORDER(node) NUMBERED(3, node, "receive") NUMBERED(3, node, "deliver")
 #define ACKNOWLEDGES   AT_ONCE("node2") ACK(2, "node2", "send") ACK(3, "node2", "receive")
 
-static void a_slow_replica_adds_no_hop(void **state)
+static void a_slow_replica_adds_no_hop(void **)
 {
-    (void)state;
-    assert_cost(cost_of(AT_ONCE("node1"), STEP(5, "node2", "receive") STEP(9, "node2", "deliver"), NULL), 3,
-                1);
+    assert_cost(cost_of(AT_ONCE("node1"), STEP(5, "node2", "receive") STEP(9, "node2", "deliver"), nullptr),
+                3, 1);
 }
 
-static void a_sequencer_adds_a_hop(void **state)
+static void a_sequencer_adds_a_hop(void **)
 {
     const char *sequencer = STEP(2, "sequencer", "receive") NUMBERED(2, "sequencer", "send");
 
-    (void)state;
     assert_cost(cost_of(IN_ORDER("node1"), IN_ORDER("node2"), sequencer), 5, 2);
 }
 
-static void an_acknowledgement_adds_a_hop_only_if_a_delivery_waits_for_it(void **state)
+static void an_acknowledgement_adds_a_hop_only_if_a_delivery_waits_for_it(void **)
 {
     const char *waits = STEP(2, "node1", "receive") ACK(3, "node1", "receive") STEP(3, "node1", "deliver");
 
-    (void)state;
-    assert_cost(cost_of(waits, ACKNOWLEDGES, NULL), 6, 2);
-    assert_cost(cost_of(AT_ONCE("node1") ACK(3, "node1", "receive"), ACKNOWLEDGES, NULL), 6, 1);
-    assert_cost(cost_of(ACK(2, "node1", "receive") AT_ONCE("node1"), ACKNOWLEDGES, NULL), 6, 1);
+    assert_cost(cost_of(waits, ACKNOWLEDGES, nullptr), 6, 2);
+    assert_cost(cost_of(AT_ONCE("node1") ACK(3, "node1", "receive"), ACKNOWLEDGES, nullptr), 6, 1);
+    assert_cost(cost_of(ACK(2, "node1", "receive") AT_ONCE("node1"), ACKNOWLEDGES, nullptr), 6, 1);
 }
 
-static void the_cost_is_not_guessed(void **state)
+static void the_cost_is_not_guessed(void **)
 {
     const char *in_a_cycle = NUMBERED(2, "sequencer", "receive") NUMBERED(2, "sequencer", "send");
 
-    (void)state;
-    assert_int_equal(cost_of(AT_ONCE("node1"), ACKNOWLEDGES, NULL).state, COST_INCOMPLETE);
+    assert_int_equal(cost_of(AT_ONCE("node1"), ACKNOWLEDGES, nullptr).state, COST_INCOMPLETE);
     assert_int_equal(cost_of(IN_ORDER("node1"), IN_ORDER("node2"), in_a_cycle).state, COST_INCOMPLETE);
 }
 

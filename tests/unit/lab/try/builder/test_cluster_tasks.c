@@ -6,9 +6,8 @@
 
 #include <unistd.h>
 
-static void the_removal_does_not_depend_on_the_layout(void **state)
+static void the_removal_does_not_depend_on_the_layout(void **)
 {
-    (void)state;
     static const char rule[] = "#define OPEN \\\n {\n"
                                "/* A secret { */ static int helper(void) { return '}'; }\r\n"
                                "static int table[] = {f(1)};\n"
@@ -18,7 +17,7 @@ static void the_removal_does_not_depend_on_the_layout(void **state)
                                "void entry(void) { solved(1); }\n";
     char folder[] = "/tmp/ordem-test-XXXXXX";
     struct cluster_task task = {.rules = ".", .file = "rule.c", .functions = "solved", .helpers = "helper"};
-    struct buffer out = {0};
+    struct buffer out = {};
 
     assert_non_null(mkdtemp(folder));
     assert_int_equal(file_replace(PATH_OF("%s/rule.c", folder), text_of(rule), 0600), 0);
