@@ -21,7 +21,7 @@ static const char *const shipped_rules[] = {
     "cce5b5684c4601b9 parte3-sequencer/sequencer.c",
     "272789c12ee3e788 parte3-sequencer/sequencer.h",
     "bc7fb4492db7ed97 parte3-sequencer/sequencer_main.c",
-    "1f74f26725c4b185 parte3-sequencer/sequencer_main.h",
+    "ec79f7dab7429c41 parte3-sequencer/sequencer_main.h",
     "c1cd1d1541ac371e parte4-leader/leader.c",
     "d35f0c5b3df5f5ad parte4-leader/main.c",
     "68108a5d789bdee4 parte4-leader/node.h",

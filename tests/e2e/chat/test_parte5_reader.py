@@ -217,9 +217,10 @@ def long_in_a_split_brain_no_post_repeats_and_the_surviving_ones_keep_their_orde
     with scratch_folder() as folder:
         faults = Path(folder, "faults.json")
         faults.write_text("{}")
-        with started(2, NET_FAULTS_FILE=str(faults), QUORUM="none") as (chat, client), reader_of(
-            chat
-        ) as prompt:
+        with (
+            started(2, NET_FAULTS_FILE=str(faults), QUORUM="none") as (chat, client),
+            reader_of(chat) as prompt,
+        ):
             chat.wait_until_in_sync()
             faults.write_text('{"NET_PARTITION": "server1|server2,reference"}')
             wait_until(lambda: all(server.leads() for server in chat.servers.values()), "two primaries")

@@ -2,6 +2,7 @@
 
 The image's own client runs through docker exec. A client that makes load runs in a container that the test
 does not kill."""
+
 import base64
 import json
 import re

@@ -4,6 +4,7 @@ The tests need Docker and Compose v2, and are skipped without them. Each test us
 removes it at the end, also after a failure. Container names and ports are those that students use, so only
 one composition can be up at a time. A test reports a composition that is already up, and leaves it alone.
 """
+
 import contextlib
 import fcntl
 import json

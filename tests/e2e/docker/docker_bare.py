@@ -4,6 +4,7 @@
 The container starts with only make and gcc, so make must install each library that the part needs.
 Prints TAP. `make test-docker` runs it; FOLDERS=parte1,paxos selects folders.
 """
+
 import os
 import re
 import shutil

@@ -4,6 +4,7 @@
 The other tests build the images through Compose. Prints TAP. `make test-docker` runs it; IMAGES=parte1,paxos
 selects images. OTHER_COMPOSE lists further programs `docker-compose`, with colons between them.
 """
+
 import os
 import re
 import sys

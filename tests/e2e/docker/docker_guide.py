@@ -6,6 +6,7 @@ does it in each folder in English.
 Prints TAP. `make test-docker` runs it; FOLDERS=parte1,paxos selects folders.
 It is skipped without Docker and Compose v2.
 """
+
 import contextlib
 import os
 import sys

@@ -6,6 +6,7 @@ The terminals have 80 x 24.
 Prints TAP. `make test-docker` runs it; FOLDERS=parte1,paxos selects folders.
 It is skipped without Docker and Compose v2.
 """
+
 import contextlib
 import math
 import os

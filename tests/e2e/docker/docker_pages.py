@@ -6,6 +6,7 @@ folder only where a page says so. After each command it types every new command 
 
 Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
 """
+
 import os
 import re
 import subprocess

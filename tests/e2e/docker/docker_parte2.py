@@ -3,6 +3,7 @@
 
 Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
 """
+
 import sys
 
 from container_store import Load, Part

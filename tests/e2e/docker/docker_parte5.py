@@ -5,6 +5,7 @@ The leading server is stopped or killed. The same command must then work again, 
 
 Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
 """
+
 import json
 import re
 import socket

@@ -5,6 +5,7 @@ The leader, two acceptors, a learner and a store are killed with kill -9, each u
 
 Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
 """
+
 import json
 import os
 import re

@@ -4,6 +4,7 @@
 Prints TAP. `make test-docker` runs it. FOLDERS=parte1,paxos selects folders, and STARTS=2 fewer starts.
 It is skipped without Docker and Compose v2.
 """
+
 import os
 import re
 import sys

@@ -4,6 +4,7 @@
 Prints TAP. `make test-docker` runs it. It is skipped without Docker and Compose v2.
 FOLDERS=parte1,parte3 selects folders, and STARTS=10 repeats each race.
 """
+
 import contextlib
 import os
 import re

@@ -61,7 +61,13 @@ def test_compare_reads_screens_and_the_output_of_docker_compose_logs():
 
 def test_utf16_keeps_each_surrogate_pair_and_survives_half_of_one():
     """The values are longer than a block of the decoder, and begin at even and odd places."""
-    command = {"command_type": "SET", "key": "x", "value": "😀" * 3000, "message_uuid": "a", "sender_id": "n1"}
+    command = {
+        "command_type": "SET",
+        "key": "x",
+        "value": "😀" * 3000,
+        "message_uuid": "a",
+        "sender_id": "n1",
+    }
     events = [("n1", "send"), ("n1", "deliver"), ("n10", "deliver"), ("n100", "deliver")]
     lines = [
         json.dumps({"ts": 1e9, "node": node, "event": event} | command, ensure_ascii=False)

@@ -388,12 +388,15 @@ def test_a_main_that_reads_the_keyboard_lives_while_another_thread_can_go_on():
             rule = edited_copy(folder, "parte1", HEADERS, (JOIN, main_reads), ("\nint main(", NETWORK))
             gate, screen = Path(folder, "gate"), Path(folder, "screen")
             command = "play", "parte1", "--short", "--rule", rule, "--nodes", "1", "--out", f"{folder}/out"
-            with open(screen, "w") as output, subprocess.Popen(
-                [program("lab"), *command],
-                stdin=subprocess.PIPE,
-                stdout=output,
-                stderr=output,
-                env=os.environ | {"GATE": str(gate)},
+            with (
+                open(screen, "w") as output,
+                subprocess.Popen(
+                    [program("lab"), *command],
+                    stdin=subprocess.PIPE,
+                    stdout=output,
+                    stderr=output,
+                    env=os.environ | {"GATE": str(gate)},
+                ),
             ):
                 wait_until(lambda: READER_NOTICE in screen.read_text(), screen.read_text)
                 gate.touch()

@@ -119,13 +119,11 @@ def long_a_phone_catches_up_and_sends_its_vote_after_an_outage():
         see(browser, "#asked", "What will x be at node3")
 
         # From now on, requests get no answer and no error, as on a connection that was dropped silently.
-        browser.run(
-            """window.realFetch = fetch;
+        browser.run("""window.realFetch = fetch;
                window.fetch = (path, {signal}) => new Promise((_, fail) => {
                  window.hanging = (window.hanging ?? []).concat(path);
                  signal.addEventListener('abort', fail);
-               })"""
-        )
+               })""")
         browser.click(".answer:last-child")
         see(browser, ".mine", "sending")
 
@@ -201,14 +199,12 @@ def long_a_late_vote_is_not_reported_over_the_next_question():
         live.do("ask x at node3")
         browser = visit(live.class_address, 390, 844)
         see(browser, "#asked", "x be at node3")
-        browser.run(
-            """const send = fetch;
+        browser.run("""const send = fetch;
                const gate = new Promise((open) => (window.openGate = open));
                window.fetch = async (path, options) => {
                  if (path.startsWith('vote')) await gate;
                  return send(path, options);
-               }"""
-        )
+               }""")
         browser.click(".answer")
         live.do("next")
         browser.run("openGate()")

@@ -261,13 +261,9 @@ def long_nothing_is_wider_than_a_telephone():
 def long_no_label_of_the_latency_plot_is_cut_off():
     events = [(1000, "node1", "send", 1), (1100, "node1", "deliver", 1), (51000, "node2", "deliver", 1)]
     browser = open_report(scripted_report("slow", events))
-    labels = dict(
-        browser.run(
-            """return [...document.querySelectorAll('.plot text')].map((label) => {
+    labels = dict(browser.run("""return [...document.querySelectorAll('.plot text')].map((label) => {
         const {x, width} = label.getBBox();
-        return [label.textContent, x >= 0 && x + width <= label.ownerSVGElement.viewBox.baseVal.width]})"""
-        )
-    )
+        return [label.textContent, x >= 0 && x + width <= label.ownerSVGElement.viewBox.baseVal.width]})"""))
     assert any(text.split() == ["100", "ms"] for text in labels) and all(labels.values()), labels
 
 

@@ -193,9 +193,11 @@ def test_the_chat_registers_only_where_it_has_passwords():
 
 
 def test_the_guide_prints_its_steps_only_when_all_members_are_ready():
-    with Folder() as folder, Group(**folder.settings) as group, Guide(
-        folder, "parte1", *NODES, RACE="no"
-    ) as guide:
+    with (
+        Folder() as folder,
+        Group(**folder.settings) as group,
+        Guide(folder, "parte1", *NODES, RACE="no") as guide,
+    ):
         group.start_many(2)
         assert guide.text() == ""
         group.start("node3")
@@ -257,9 +259,11 @@ def test_the_guide_prints_its_steps_after_a_delayed_message_has_arrived():
 
 
 def test_the_guide_names_a_member_that_has_exited():
-    with Folder() as folder, Group(**folder.settings) as group, Guide(
-        folder, "parte1", *NODES, RACE="no"
-    ) as guide:
+    with (
+        Folder() as folder,
+        Group(**folder.settings) as group,
+        Guide(folder, "parte1", *NODES, RACE="no") as guide,
+    ):
         nodes = group.start_many(2)
         wait_until(lambda: len(folder.events("start")) == 2, "both nodes in the group's log")
         nodes[1].kill()

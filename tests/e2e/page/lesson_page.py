@@ -66,10 +66,8 @@ class Lesson:
         self.run("settle()")
 
     def deliver_all(self):
-        self.run(
-            """const find = () => document.querySelector("#lesson .place:not([aria-disabled])");
-            for (settle(); find(); settle()) find().click()"""
-        )
+        self.run("""const find = () => document.querySelector("#lesson .place:not([aria-disabled])");
+            for (settle(); find(); settle()) find().click()""")
 
     def values(self, key="x"):
         """The letter of each replica."""
@@ -78,16 +76,14 @@ class Lesson:
 
     def outlined(self):
         """For each outline, the numbers of the nodes whose cards lie inside it."""
-        return self.run(
-            """const boxes = (selector) => [...document.querySelectorAll(`#lesson ${selector}`)]
+        return self.run("""const boxes = (selector) => [...document.querySelectorAll(`#lesson ${selector}`)]
                 .map((each) => [each.classList[1], each.getBoundingClientRect()]);
             const isInside = (a, b) =>
                 a.left > b.left && a.right < b.right && a.top > b.top && a.bottom < b.bottom;
             return Object.fromEntries(boxes(".outline").map(([name, outline]) => [
                 name,
                 boxes(".column > .card").flatMap(([, card], i) => (isInside(card, outline) ? [i + 1] : [])),
-            ]))"""
-        )
+            ]))""")
 
     def verdict(self):
         return self.page.text("#lesson-verdict b")

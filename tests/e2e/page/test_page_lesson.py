@@ -185,10 +185,8 @@ def long_the_code_is_that_of_the_rules_and_marks_what_the_last_click_ran():
     lesson.press("code")
     for step in *STEPS, TAKEOVER:
         lesson.go(step)
-        shown = lesson.run(
-            """return [...document.querySelectorAll("#lesson-lines :is(h3, [data-line])")]
-                .map((each) => [each.dataset.line ?? null, each.textContent])"""
-        )
+        shown = lesson.run("""return [...document.querySelectorAll("#lesson-lines :is(h3, [data-line])")]
+                .map((each) => [each.dataset.line ?? null, each.textContent])""")
         assert ("marked" in page.text("#lesson-marks")) == bool(page.texts("#lesson-lines mark"))
         assert 5 < len(shown) < (65 if step == TAKEOVER else 45) and page.texts("#lesson-lines .tok-keyword")
         for number, text in shown:

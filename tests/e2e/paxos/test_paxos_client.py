@@ -245,9 +245,10 @@ def test_answers_are_text_at_a_terminal_unless_json_is_asked_for():
 
 def test_a_client_that_inherits_the_settings_of_a_running_one_is_a_prompt_or_names_the_option():
     """As under `docker exec client-1 paxos client`."""
-    with scratch_folder() as shared, Cluster(
-        proposers=1, acceptors=1, learners=1, clients=1, LAB_GROUP_DIR=shared
-    ) as cluster:
+    with (
+        scratch_folder() as shared,
+        Cluster(proposers=1, acceptors=1, learners=1, clients=1, LAB_GROUP_DIR=shared) as cluster,
+    ):
         cluster.start().leader()
         entries = Path(f"/proc/{cluster.clients[0].process.pid}/environ").read_text().rstrip("\0").split("\0")
         inherited = dict(entry.split("=", 1) for entry in entries)

@@ -208,12 +208,10 @@ def long_the_page_shows_a_dead_leader_and_its_successor():
     cluster = shared_cluster()
     browser = open_page(cluster.clients[0])
     old = marked_leader(cluster, browser)
-    browser.run(
-        """const change = document.getElementById("change");
+    browser.run("""const change = document.getElementById("change");
         window.changes = [];
         new MutationObserver(() => window.changes.push(change.textContent)).observe(change,
-            {childList: true, characterData: true, subtree: true});"""
-    )
+            {childList: true, characterData: true, subtree: true});""")
     old.kill()
     wait_until(lambda: "down" in tile(browser, old.name)[0], "the old leader's tile to show down")
     assert "down" in tile(browser, old.name)[1]
@@ -375,11 +373,9 @@ def long_the_page_merges_and_filters_the_logs_of_all_members():
 
     def loaded_members():
         """Returns the members whose lines the page holds. It shows only the newest of these lines."""
-        shown, newest, names = browser.run(
-            """const names = window.paxos.logs.lines.map(({node}) => node);
+        shown, newest, names = browser.run("""const names = window.paxos.logs.lines.map(({node}) => node);
                const shown = [...document.querySelectorAll('#lines b')].map((name) => name.textContent);
-               return [shown, names.slice(0, LINES_SHOWN), names];"""
-        )
+               return [shown, names.slice(0, LINES_SHOWN), names];""")
         assert shown == newest, (shown, newest)
         return set(names)
 
@@ -455,10 +451,8 @@ TEXTS = {
 
 
 def cut_labels(browser):
-    return browser.run(
-        """return [...document.querySelectorAll(".tile :is(.name, .state, dl div, dt)")]
-          .filter((label) => label.scrollWidth > label.clientWidth).map((label) => label.innerText);"""
-    )
+    return browser.run("""return [...document.querySelectorAll(".tile :is(.name, .state, dl div, dt)")]
+          .filter((label) => label.scrollWidth > label.clientWidth).map((label) => label.innerText);""")
 
 
 def is_dark(browser):

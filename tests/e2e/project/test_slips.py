@@ -35,11 +35,9 @@ class Group(Protocol):
     def start(self, **settings: str) -> None:
         """Starts the member, and waits until it runs or has exited. An empty setting counts as missing."""
 
-    def stop(self) -> None:
-        ...
+    def stop(self) -> None: ...
 
-    def peer_away(self) -> contextlib.AbstractContextManager[None]:
-        ...
+    def peer_away(self) -> contextlib.AbstractContextManager[None]: ...
 
     def write(self, key: str) -> None:
         """Returns when the write is acknowledged."""
@@ -50,8 +48,7 @@ class Group(Protocol):
     def keys_at_member(self) -> set[str]:
         """The keys in an answer that depends on the member."""
 
-    def screens(self) -> str:
-        ...
+    def screens(self) -> str: ...
 
 
 class Parte4:

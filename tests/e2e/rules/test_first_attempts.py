@@ -12,8 +12,7 @@ from tap import main
 
 SEQUENCER = Path(ROOT, "examples/languages/sequencer.py").read_text()
 
-HOLD_BACK = python_rule(
-    """
+HOLD_BACK = python_rule("""
     def init(self, node_id, members):
         self.next_seq, self.held = 1, {}
 
@@ -25,11 +24,9 @@ HOLD_BACK = python_rule(
         while self.next_seq in self.held:
             yield ordem.deliver(self.held.pop(self.next_seq))
             self.next_seq += 1
-"""
-)
+""")
 
-PRIMARY = python_rule(
-    """
+PRIMARY = python_rule("""
     def init(self, node_id, members):
         self.leading, self.next_seq = False, 1
 
@@ -51,8 +48,7 @@ PRIMARY = python_rule(
         if not self.leading and message["seq"] == self.next_seq:
             self.next_seq += 1
             yield ordem.deliver(message)
-"""
-)
+""")
 WITHOUT_SEQ = PRIMARY.replace("send(update)", "send(command)")
 
 NUMBERS = """

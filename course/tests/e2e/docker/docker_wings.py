@@ -3,6 +3,7 @@
 
 Prints TAP. `make test-docker` and `.ci/run all` run it. It is skipped without Docker and Compose v2.
 """
+
 import shutil
 import sys
 

@@ -3,7 +3,6 @@
 
 Most tests speak to a library through its protocol. The last ones run `lab try`."""
 
-
 import os
 import sys
 import textwrap

@@ -221,14 +221,12 @@ def test_the_seed_decides_the_answer_and_the_processors_do_not():
 
 # ---- no false alarm ----
 
-PATIENT = CAREFUL.replace(SEND, 'self.seen.add(body["value"]); self.set_timer("again", PERIOD)') + (
-    """
+PATIENT = CAREFUL.replace(SEND, 'self.seen.add(body["value"]); self.set_timer("again", PERIOD)') + ("""
     def on_timer(self, name):
         for value in sorted(self.seen):
             self.send("node2", {"type": "tell", "value": value})
         self.set_timer("again", PERIOD)
-"""
-)
+""")
 
 
 def test_slow_timers_and_nodes_that_never_rest_pass():

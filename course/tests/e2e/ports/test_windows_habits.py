@@ -87,8 +87,7 @@ def in_stage(script):
 
 def test_the_relay_tells_windows_to_ignore_closed_ports():
     """The hosted workflow causes the condition itself: see comparison.py."""
-    in_stage(
-        """
+    in_stage("""
 import asyncio, ctypes, sys, types, relay
 calls = []
 def ioctl(descriptor, code, value, size, *rest):
@@ -99,14 +98,12 @@ async def main():
     udp = (await relay.open_datagrams(0, print)).get_extra_info("socket")
     assert calls == [(udp.fileno(), 0x80000000 | 0x18000000 | 12, 0, 4, 5)], calls
 asyncio.run(main())
-"""
-    )
+""")
 
 
 def test_netstat_does_not_stop_the_channels():
     """This netstat answers only after the event loop has made another turn."""
-    in_stage(
-        """
+    in_stage("""
 import asyncio, subprocess, threading, types, ports
 TABLE = b" TCP 127.0.0.1:10001 0.0.0.0:0 LISTENING  TCP [::1]:10002 [::]:0 LISTENING "
 TABLE += b" TCP 127.0.0.1:10003 127.0.0.1:50000 ESTABLISHED  udp4 0 0 *.10004 *.* "
@@ -118,14 +115,12 @@ async def main():
     found = [await ports.listening_addresses(port) for port in range(10001, 10005)]
     assert found == [{"127.0.0.1"}, {"::1"}, set(), {"*"}], found
 asyncio.run(main())
-"""
-    )
+""")
 
 
 def test_a_late_answer_of_netstat_does_not_accuse_a_program():
     """The first answer describes the program's start, but arrives after the time-out."""
-    in_stage(
-        """
+    in_stage("""
 import asyncio, time, types, own_program
 answers = [set(), {"127.0.0.1"}]
 async def answer_an_hour_later(port):
@@ -139,8 +134,7 @@ program.become_ready = lambda: readiness.append("before the last look")
 program.ports = types.SimpleNamespace(of_node=lambda name: 10001)
 found = asyncio.run(program.wait_until_listening())
 assert found == {"127.0.0.1"} and not readiness, (found, readiness)
-"""
-    )
+""")
 
 
 @contextlib.contextmanager
@@ -177,8 +171,9 @@ def long_a_node_repeats_a_refused_rename():
 
 def long_a_node_waits_for_a_refusal_that_takes_two_seconds():
     """A full backlog drops each further SYN. A slow machine can only lengthen the measured time."""
-    with socket.create_server(("127.0.0.1", 0), backlog=0) as full, socket.create_connection(
-        full.getsockname()
+    with (
+        socket.create_server(("127.0.0.1", 0), backlog=0) as full,
+        socket.create_connection(full.getsockname()),
     ):
         for file in STORES:
             began = time.monotonic()

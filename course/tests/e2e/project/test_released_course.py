@@ -140,9 +140,11 @@ DISKS = {
 def long_a_node_on_real_sockets_opens_its_old_disk():
     for path, expected in DISKS.items():
         language, file = path.split("/")
-        with saved(
-            f"disks/{language}", "40c9d556"
-        ) as folder, reserved_port() as own, reserved_port() as other:
+        with (
+            saved(f"disks/{language}", "40c9d556") as folder,
+            reserved_port() as own,
+            reserved_port() as other,
+        ):
             peers = f"127.0.0.1:{own},127.0.0.1:{other}"
             command = [program("lab"), "run", "eventual-store", file, "--as", "node1", "--peers", peers]
             screen = Path(folder, "screen.txt")

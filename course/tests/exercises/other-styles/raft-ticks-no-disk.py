@@ -1,5 +1,6 @@
 """WRONG twice: nothing is ever saved, and a vote ignores the candidate's log.
 Time-outs are counted in ticks of 10 ms (1.5 s and more; heartbeat 0.5 s)."""
+
 from ordem import Node
 
 SCALE = 10  # with 1 (150 ms, heartbeat 50 ms) the lab finds the mistakes at once

@@ -1,4 +1,5 @@
 """Wrong: the top node leads at first; five seconds after a suspicion, any node takes the lead."""
+
 import json
 import os
 import socket

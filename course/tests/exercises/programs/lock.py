@@ -1,4 +1,5 @@
 """A right lock server at node1. The argument chooses one habit."""
+
 import json
 import os
 import queue

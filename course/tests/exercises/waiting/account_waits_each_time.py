@@ -1,5 +1,6 @@
 """remote-call: a client repeats its call until it is answered; the server filters nothing. Waits before
 EACH call and EACH answer."""
+
 from ordem import Node
 
 

@@ -1,5 +1,6 @@
 """reliable-broadcast without a relay. The one real round hides among 120 dummy rounds of the same form, far
 from the output."""
+
 from ordem import Node
 
 

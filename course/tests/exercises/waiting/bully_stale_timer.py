@@ -1,6 +1,7 @@
 """A bully whose wait for an answer is a sleeping thread: it cannot be cancelled, and reads a shared flag
 when it wakes. Wrong: the sleeper of a finished election wakes just after a new election has cleared the
 flag, and takes the lead."""
+
 from ordem import Node
 
 WAIT = 1000
