@@ -11,38 +11,31 @@ uint32_t ids_digest(const struct message *command)
 
 bool ids_is_reused(const struct recent *table, const struct message *command)
 {
-    uint32_t first = recent_digest(table, command->message_uuid);
+    uint32_t first = recent_digest(table, recent_key_of(command->message_uuid));
 
     return first != 0 && first != ids_digest(command);
 }
 
-struct uuid ids_key(const struct recent *table, const struct message *command)
+struct recent_key ids_key(const struct recent *table, const struct message *command)
 {
-    struct uuid key = {};
-    uint8_t bytes[16];
+    struct recent_key key = recent_key_of(command->message_uuid);
 
-    if (!ids_is_reused(table, command)) {
-        text_copy(key.text, sizeof key.text, command->message_uuid);
-        return key;
+    if (ids_is_reused(table, command)) {
+        uint32_t digest = ids_digest(command);
+        /* States carry these keys, so the result must not depend on the machine's byte order. */
+        for (size_t i = 0; i < sizeof digest; i++) {
+            key.bytes[i] ^= (uint8_t)(digest >> 8 * i);
+        }
     }
-    uint32_t digest = ids_digest(command);
-    uuid_to_bytes(command->message_uuid, bytes);
-    for (size_t i = 0; i < sizeof digest; i++) {
-        bytes[i] ^= (uint8_t)(digest >> 8 * i);
-    }
-    return uuid_format(bytes);
+    return key;
 }
 
 void ids_add(struct recent *table, const struct message *command, int64_t number)
 {
-    const struct uuid key = ids_key(table, command);
-
-    recent_put(table, text_of(key.text), number, ids_digest(command));
+    recent_put(table, ids_key(table, command), number, ids_digest(command));
 }
 
 bool ids_find(const struct recent *table, const struct message *command, int64_t *number)
 {
-    const struct uuid key = ids_key(table, command);
-
-    return recent_find(table, text_of(key.text), number);
+    return recent_get(table, ids_key(table, command), number);
 }

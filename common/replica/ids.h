@@ -15,10 +15,10 @@ uint32_t ids_digest(const struct message *command);
 /* True if the table has the command's id with another digest. */
 bool ids_is_reused(const struct recent *table, const struct message *command);
 
-/* The command's key in the table: its id, or a variant of it if the id is reused. */
-struct uuid ids_key(const struct recent *table, const struct message *command);
+/* The command's key in the table: that of its id, mixed with its digest if the id is reused. */
+struct recent_key ids_key(const struct recent *table, const struct message *command);
 
-/* As recent_add and recent_find, with that key. */
+/* As recent_put and recent_get, with that key and that digest. */
 void ids_add(struct recent *table, const struct message *command, int64_t number);
 bool ids_find(const struct recent *table, const struct message *command, int64_t *number);
 

@@ -19,7 +19,7 @@
 #define UNAPPLIED_MAX 4096
 
 struct unapplied {
-    struct uuid id;
+    struct recent_key id;
     int64_t epoch, seq;
 };
 
@@ -32,14 +32,14 @@ struct loss {
 
 /* Adds an update to `loss` if the store lacks it. That is unknown for an update before the store's
  * oldest id. */
-static void check_update(const struct replica *replica, const struct uuid *id, int64_t seq, struct loss *loss)
+static void check_update(const struct replica *replica, struct recent_key id, int64_t seq, struct loss *loss)
 {
     int64_t oldest_seq = replica->applied_seq + 1;
 
     if (recent_count(&replica->applied) > 0) {
         recent_at(&replica->applied, 0, &oldest_seq);
     }
-    if (seq >= oldest_seq && !recent_find(&replica->applied, text_of(id->text), NULL)) {
+    if (seq >= oldest_seq && !recent_get(&replica->applied, id, NULL)) {
         loss->first = loss->first == 0 ? seq : MIN(loss->first, seq);
         loss->last = MAX(loss->last, seq);
     }
@@ -65,8 +65,7 @@ void audit_received(struct audit *audit, const struct message *update)
         audit->verified_seq = 0; /* a new leader may have sent it: the next announcement tells */
     }
     if (update->epoch != MESSAGE_NO_EPOCH && audit->unapplied_count < UNAPPLIED_MAX) {
-        struct unapplied entry = {.epoch = update->epoch, .seq = update->seq};
-        text_copy(entry.id.text, sizeof entry.id.text, update->message_uuid);
+        struct unapplied entry = {recent_key_of(update->message_uuid), update->epoch, update->seq};
         *memory_add(audit->unapplied, audit->unapplied_count, audit->unapplied_capacity) = entry;
     }
 }
@@ -76,7 +75,7 @@ static void forget_if_newest(struct audit *audit, const struct message *update)
 {
     size_t count = audit->unapplied_count;
 
-    if (count > 0 && text_is(update->message_uuid, audit->unapplied[count - 1].id.text)) {
+    if (count > 0 && recent_key_equal(recent_key_of(update->message_uuid), audit->unapplied[count - 1].id)) {
         audit->unapplied_count--;
     }
 }
@@ -95,8 +94,8 @@ void audit_tick(struct audit *audit)
     for (size_t i = 0; i < audit->unapplied_count; i++) {
         const struct unapplied *entry = &audit->unapplied[i];
         if (is_passed(audit, entry)) {
-            check_update(audit->replica, &entry->id, entry->seq, &loss);
-        } else if (!recent_find(&audit->replica->applied, text_of(entry->id.text), NULL)) {
+            check_update(audit->replica, entry->id, entry->seq, &loss);
+        } else if (!recent_get(&audit->replica->applied, entry->id, NULL)) {
             audit->unapplied[kept++] = *entry;
         }
     }
@@ -172,7 +171,7 @@ void audit_own_state(struct audit *audit, int64_t epoch)
 
     begin_state(audit, epoch, 0);
     for (size_t i = 0; i < recent_count(&replica->applied); i++) {
-        struct uuid id = recent_at(&replica->applied, i, &seq);
+        struct uuid id = uuid_format(recent_at(&replica->applied, i, &seq).bytes);
         add_to_digest(&replica->links.recovery.store, text_of(id.text));
     }
 }
@@ -184,8 +183,8 @@ void audit_peer_state(struct audit *audit, const struct recovery_note *state, co
 
     begin_state(audit, state->epoch, state->store.digest);
     for (size_t i = 0; i < recent_count(earlier); i++) {
-        struct uuid id = recent_at(earlier, i, &seq);
-        check_update(audit->replica, &id, seq, &loss);
+        struct recent_key id = recent_at(earlier, i, &seq);
+        check_update(audit->replica, id, seq, &loss);
     }
     log_loss(audit->replica, loss);
 }

@@ -16,13 +16,13 @@ static bool continues(const struct recent *later, const struct recent *earlier, 
     if (seq == 0 || count == 0) {
         return seq == 0;
     }
-    const struct uuid id = recent_at(earlier, count - 1, &earlier_seq);
-    if (earlier_seq != seq || !recent_find(later, text_of(id.text), &later_seq) || later_seq != seq) {
+    const struct recent_key id = recent_at(earlier, count - 1, &earlier_seq);
+    if (earlier_seq != seq || !recent_get(later, id, &later_seq) || later_seq != seq) {
         return false;
     }
     /* A client may have used that id for two writes. A log from before version 2.0.0 may lack the digest. */
-    uint32_t earlier_digest = recent_digest(earlier, text_of(id.text));
-    uint32_t later_digest = recent_digest(later, text_of(id.text));
+    uint32_t earlier_digest = recent_digest(earlier, id);
+    uint32_t later_digest = recent_digest(later, id);
     return earlier_digest == later_digest || earlier_digest == 0 || later_digest == 0;
 }
 

@@ -5,13 +5,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-struct uuid logged_write_digest(uint64_t first, uint64_t second)
-{
-    const uint64_t hashes[] = {first, second};
-
-    return uuid_format((const uint8_t *)hashes);
-}
-
 bool line_is_about_write(const struct log_record *line)
 {
     enum command_type type;
@@ -20,18 +13,19 @@ bool line_is_about_write(const struct log_record *line)
            (!command_type_find(line->command_type, &type) || command_traits(type).is_write);
 }
 
-struct uuid logged_write_id_of(const struct log_record *line)
+struct recent_key logged_write_id_of(const struct log_record *line)
 {
-    return logged_write_digest(random_hash(line->message_uuid),
-                               random_mix(random_hash(line->key), random_hash(line->value)));
+    uint64_t content = random_mix(random_hash(line->key), random_hash(line->value));
+
+    return (struct recent_key){.hashes = {random_hash(line->message_uuid), content}};
 }
 
-struct uuid logged_write_form_of(const struct log_record *line)
+struct recent_key logged_write_form_of(const struct log_record *line)
 {
-    const struct uuid id = logged_write_id_of(line);
+    const struct recent_key id = logged_write_id_of(line);
+    uint64_t stamp_and_seq = random_mix(random_hash(line->stamp), (uint64_t)line->seq);
 
-    return logged_write_digest(random_hash(text_of(id.text)),
-                               random_mix(random_hash(line->stamp), (uint64_t)line->seq));
+    return (struct recent_key){.hashes = {random_mix(id.hashes[0], id.hashes[1]), stamp_and_seq}};
 }
 
 void logged_value_copy(char copy[VALUE_SIZE], struct text json)
@@ -64,5 +58,5 @@ struct logged_write logged_write_of(const struct log_record *line)
 
 bool logged_write_has_form_of(const struct logged_write *one, const struct logged_write *other)
 {
-    return strcmp(one->form.text, other->form.text) == 0;
+    return recent_key_equal(one->form, other->form);
 }

@@ -3,7 +3,7 @@
 #ifndef ORDEM_LOGGED_WRITE_H
 #define ORDEM_LOGGED_WRITE_H
 
-#include "common/base/uuid.h"
+#include "common/base/recent.h"
 #include "common/message.h"
 #include "lab/judge/logs/log_record.h"
 
@@ -12,24 +12,21 @@
 
 /* Two SETs of the same value are two writes. */
 struct logged_write {
-    struct uuid id, form; /* digests */
-    int64_t rank;         /* writes count from 1, in the order of their first step at any replica */
-    int64_t seq, epoch;   /* LOG_RECORD_NO_NUMBER if the line has none */
+    struct recent_key id, form;
+    int64_t rank;       /* writes count from 1, in the order of their first step at any replica */
+    int64_t seq, epoch; /* LOG_RECORD_NO_NUMBER if the line has none */
     enum command_effect effect;
     char type[16];          /* "SET" */
     char value[VALUE_SIZE]; /* as JSON; "" if the command has none */
 };
 
-/* A `struct recent` stores only UUIDs, so two hashes take the form of one. */
-struct uuid logged_write_digest(uint64_t first, uint64_t second);
-
 /* A command of an unknown type counts as a write. */
 bool line_is_about_write(const struct log_record *line);
 
 /* The id also covers the key and the value, because an edited rule may change them on the way. */
-struct uuid logged_write_id_of(const struct log_record *line);
+struct recent_key logged_write_id_of(const struct log_record *line);
 
-struct uuid logged_write_form_of(const struct log_record *line);
+struct recent_key logged_write_form_of(const struct log_record *line);
 
 void logged_value_copy(char copy[VALUE_SIZE], struct text json);
 

@@ -47,18 +47,18 @@ static size_t find_or_add_guest(struct guests *guests, struct text name)
     return guest;
 }
 
-unsigned guests_find(const struct guests *guests, const struct uuid *id)
+unsigned guests_find(const struct guests *guests, struct recent_key id)
 {
     int64_t bits;
 
-    return recent_find(&guests->writes, text_of(id->text), &bits) ? (unsigned)bits : 0;
+    return recent_get(&guests->writes, id, &bits) ? (unsigned)bits : 0;
 }
 
-void guests_add_delivery(struct guests *guests, struct text name, const struct uuid *id)
+void guests_add_delivery(struct guests *guests, struct text name, struct recent_key id)
 {
     unsigned bits = guests_find(guests, id) | 1U << find_or_add_guest(guests, name);
 
-    recent_add(&guests->writes, text_of(id->text), bits);
+    recent_put(&guests->writes, id, bits, 0);
 }
 
 void guests_free(struct guests *guests)

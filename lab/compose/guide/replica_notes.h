@@ -29,10 +29,10 @@ struct guests {
     struct recent writes; /* private: the ids that they have delivered, each with a bit for each guest */
 };
 
-void guests_add_delivery(struct guests *guests, struct text name, const struct uuid *id);
+void guests_add_delivery(struct guests *guests, struct text name, struct recent_key id);
 
 /* Returns a bit for each index of `names` whose process has delivered the write with this id. */
-unsigned guests_find(const struct guests *guests, const struct uuid *id);
+unsigned guests_find(const struct guests *guests, struct recent_key id);
 
 void guests_free(struct guests *guests);
 

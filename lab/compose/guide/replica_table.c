@@ -456,7 +456,7 @@ static void name_guests(const struct table *table)
 
     for (size_t r = 0; r < table->running.count; r++) {
         for (size_t i = 0; i < table->steps[r].count; i++) {
-            guests |= guests_find(&table->values->guests, &table->steps[r].items[i].step->write.id);
+            guests |= guests_find(&table->values->guests, table->steps[r].items[i].step->write.id);
         }
     }
     for (size_t guest = 0; guest < GUESTS_KEPT; guest++) {

@@ -106,18 +106,18 @@ static size_t choose_key_to_forget(const struct replica_values *values)
 
 static void forget_key(struct replica_values *values, struct text name, bool has_news)
 {
-    const struct uuid digest = logged_write_digest(random_hash(name), 0);
+    const struct recent_key digest = {.hashes = {random_hash(name)}};
 
-    recent_add(&values->forgotten_keys, text_of(digest.text), 0);
+    recent_put(&values->forgotten_keys, digest, 0, 0);
     values->has_dropped_news |= has_news;
 }
 
 static bool may_be_forgotten(const struct replica_values *values, struct text name)
 {
-    const struct uuid digest = logged_write_digest(random_hash(name), 0);
+    const struct recent_key digest = {.hashes = {random_hash(name)}};
 
     return recent_count(&values->forgotten_keys) == RECENT_MAX ||
-           recent_find(&values->forgotten_keys, text_of(digest.text), nullptr);
+           recent_get(&values->forgotten_keys, digest, nullptr);
 }
 
 static void reset_value(struct store_view *store, size_t key, bool is_forgotten)
@@ -246,9 +246,9 @@ static struct logged_write read_ranked_write(struct replica_values *values, cons
 {
     struct logged_write write = logged_write_of(line);
 
-    if (!recent_find(&values->ranks, text_of(write.id.text), &write.rank)) {
+    if (!recent_get(&values->ranks, write.id, &write.rank)) {
         write.rank = ++values->write_count;
-        recent_add(&values->ranks, text_of(write.id.text), write.rank);
+        recent_put(&values->ranks, write.id, write.rank, 0);
     }
     return write;
 }
@@ -282,7 +282,7 @@ static bool is_form_kept(const struct replica_values *values, size_t key, const 
 static void write_set_add(struct write_set *set, const struct logged_write *write)
 {
     set->count++;
-    set->digest += random_mix(random_hash(text_of(write->id.text)), 0);
+    set->digest += random_mix(write->id.hashes[0], write->id.hashes[1]);
 }
 
 static void apply_delivery(struct held_value *value, const struct step *delivery,
@@ -395,11 +395,11 @@ static void add_replicas_line(struct replica_values *values, struct watched_repl
 
 static void add_guests_delivery(struct replica_values *values, const struct log_record *line)
 {
-    const struct uuid id = logged_write_id_of(line);
+    const struct recent_key id = logged_write_id_of(line);
     size_t key = find_key(values, line->key);
 
-    guests_add_delivery(&values->guests, line->node, &id);
-    if (key != NOT_KEPT && recent_find(&values->ranks, text_of(id.text), nullptr)) {
+    guests_add_delivery(&values->guests, line->node, id);
+    if (key != NOT_KEPT && recent_get(&values->ranks, id, nullptr)) {
         mark_changed(values, key, line); /* the table on the screen does not name this guest yet */
     }
 }

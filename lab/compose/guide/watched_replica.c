@@ -44,18 +44,18 @@ const char *watched_value(const struct watched_replica *replica, size_t key)
     return value->state == VALUE_NOT_SET ? "" : nullptr;
 }
 
-static enum fate fate_of(const struct watched_replica *replica, const struct uuid *form)
+static enum fate fate_of(const struct watched_replica *replica, struct recent_key form)
 {
     int64_t fate;
 
-    return recent_find(&replica->memory.fates, text_of(form->text), &fate) ? (enum fate)fate : FATE_OPEN;
+    return recent_get(&replica->memory.fates, form, &fate) ? (enum fate)fate : FATE_OPEN;
 }
 
 static bool remembers_delivery(const struct watched_replica *replica, const struct logged_write *write)
 {
     int64_t is_delivered;
 
-    return recent_find(&replica->memory.writes, text_of(write->id.text), &is_delivered) && is_delivered;
+    return recent_get(&replica->memory.writes, write->id, &is_delivered) && is_delivered;
 }
 
 /* If a key is rarely written, its latest steps outlast the entries in `writes` and `fates`. */
@@ -80,7 +80,7 @@ bool watched_has_settled(const struct watched_replica *replica, size_t key, cons
             return true;
         }
     }
-    return has_delivered(replica, key, write) || fate_of(replica, &write->form) == FATE_SETTLED;
+    return has_delivered(replica, key, write) || fate_of(replica, write->form) == FATE_SETTLED;
 }
 
 bool watched_has_discarded(const struct watched_replica *replica, size_t key,
@@ -104,35 +104,30 @@ bool watched_lacks(const struct watched_replica *replica, size_t key, const stru
 
 /* ---- positions in the total order ---- */
 
-static struct uuid position_of(int64_t epoch, int64_t seq)
+static struct recent_key position_of(int64_t epoch, int64_t seq)
 {
-    return logged_write_digest(random_mix((uint64_t)epoch, (uint64_t)seq), random_mix((uint64_t)seq, 0));
+    return (struct recent_key){.hashes = {random_mix((uint64_t)epoch, (uint64_t)seq), (uint64_t)seq}};
 }
 
 bool watched_has_filled_position(const struct watched_replica *replica, const struct logged_write *write)
 {
-    const struct uuid position = position_of(write->epoch, write->seq);
-
-    return recent_find(&replica->memory.positions, text_of(position.text), nullptr);
+    return recent_get(&replica->memory.positions, position_of(write->epoch, write->seq), nullptr);
 }
 
 void watched_fill_position(struct watched_replica *replica, const struct log_record *line)
 {
-    const struct uuid position = position_of(line->epoch, line->seq);
-
-    recent_add(&replica->memory.positions, text_of(position.text), 0);
+    recent_put(&replica->memory.positions, position_of(line->epoch, line->seq), 0, 0);
 }
 
 /* ---- arrivals and steps ---- */
 
 void watched_add_arrival(struct watched_replica *replica, const struct log_record *line)
 {
-    const struct uuid form = logged_write_form_of(line);
-    enum fate before = fate_of(replica, &form);
+    const struct recent_key form = logged_write_form_of(line);
+    enum fate before = fate_of(replica, form);
 
     if (line_is_about_write(line) && before != FATE_SETTLED) {
-        recent_add(&replica->memory.fates, text_of(form.text),
-                   before == FATE_OPEN ? FATE_WAITING : FATE_REPEATED);
+        recent_put(&replica->memory.fates, form, before == FATE_OPEN ? FATE_WAITING : FATE_REPEATED, 0);
     }
 }
 
@@ -166,24 +161,23 @@ static bool discards_further_copy(const struct watched_replica *replica, const s
     if (discard->is_repeat || before == FATE_REPEATED || before == FATE_SETTLED) {
         return true;
     }
-    bool is_first_step = !recent_find(&replica->memory.writes, text_of(discard->write.id.text), nullptr);
+    bool is_first_step = !recent_get(&replica->memory.writes, discard->write.id, nullptr);
     return !is_first_step && !(discard->settles && is_compared);
 }
 
 bool watched_take_step(struct watched_replica *replica, struct step *step, const struct log_record *line,
                        bool is_compared)
 {
-    enum fate before = fate_of(replica, &step->write.form);
+    enum fate before = fate_of(replica, step->write.form);
     enum fate fate = fate_after(replica, step->kind, before, line);
 
     step->settles = fate == FATE_SETTLED;
     step->is_repeat = remembers_delivery(replica, &step->write);
-    recent_add(&replica->memory.fates, text_of(step->write.form.text), fate);
+    recent_put(&replica->memory.fates, step->write.form, fate, 0);
     if (step->kind == EVENT_DISCARD && discards_further_copy(replica, step, before, is_compared)) {
         return false;
     }
-    recent_add(&replica->memory.writes, text_of(step->write.id.text),
-               step->is_repeat || step->kind == EVENT_DELIVER);
+    recent_put(&replica->memory.writes, step->write.id, step->is_repeat || step->kind == EVENT_DELIVER, 0);
     return true;
 }
 

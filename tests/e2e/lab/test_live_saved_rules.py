@@ -158,6 +158,11 @@ def long_edited_recovery_files_of_version_2_0_play():
         check_edited("2821ba57", "parte4", *names, AMQP_URL=shared_broker().url)
 
 
+def long_edited_files_of_version_2_0_that_use_uuids_as_keys_play():
+    check_edited("2821ba57", "parte3", "sequencer_main.c", AMQP_URL=shared_broker().url)
+    check_edited("2821ba57", "parte4", "audit.c", "update_log.c", AMQP_URL=shared_broker().url)
+
+
 def long_an_edited_log_of_version_1_16_is_copied_into_the_leaders_folder():
     """This log stores only the first update, so a follower's state replaces it after the restart."""
     with scratch_folder() as folder:

@@ -35,6 +35,16 @@ edit 's/\b(leader_record_state\(struct node \*\w+)\)/\1, const struct recent *ea
 edit 's/\bleader_keeps_log\b/histories_keep_store/g; s/\bleader_record_state\b/histories_record_state/g
     s/\bleader_ignores_newest_epoch\b/histories_ignore_newest_epoch/g'
 
+# Up to 2.0.0, these functions took or returned a UUID, and not a struct recent_key.
+keyed='\b(recent_put|recent_digest|recent_at|ids_key)\('
+if grep -qE "$keyed" "$file" && ! grep -q recent_key "$file"; then
+    edit "s/$keyed/uuid_&/g"
+    edit '1i #define uuid_recent_put(table, id, ...) recent_put(table, recent_key_of(id), __VA_ARGS__)
+        1i #define uuid_recent_digest(table, id) recent_digest(table, recent_key_of(id))
+        1i #define uuid_recent_at(...) uuid_format(recent_at(__VA_ARGS__).bytes)
+        1i #define uuid_ids_key(...) uuid_format(ids_key(__VA_ARGS__).bytes)'
+fi
+
 case $place in
 *.h)
     sh "${0%/*}/headers.sh" "$file" "$place"

@@ -154,23 +154,38 @@ static void a_list_keeps_digests_and_may_be_a_part(void **)
     struct recent copy = {};
     struct buffer list = {};
 
-    recent_put(&recent, text_of(first.text), 1, 11);
-    recent_put(&recent, text_of(second.text), 2, UINT32_MAX);
+    recent_put(&recent, recent_key_of(text_of(first.text)), 1, 11);
+    recent_put(&recent, recent_key_of(text_of(second.text)), 2, UINT32_MAX);
     recent_add(&recent, text_of(third.text), 3);
     recent_write_last(&recent, 2, &list);
     recent_merge(&copy, buffer_text(&list));
     assert_int_equal(recent_count(&copy), 2);
-    assert_int_equal(recent_digest(&copy, text_of(second.text)), UINT32_MAX);
-    assert_int_equal(recent_digest(&copy, text_of(third.text)), 0);
+    assert_int_equal(recent_digest(&copy, recent_key_of(text_of(second.text))), UINT32_MAX);
+    assert_int_equal(recent_digest(&copy, recent_key_of(text_of(third.text))), 0);
 
     buffer_clear(&list);
     recent_write_number(&recent, 7, &list);
     recent_write_number(&recent, 1, &list);
     recent_merge(&copy, buffer_text(&list));
     assert_int_equal(recent_count(&copy), 3);
-    assert_int_equal(recent_digest(&copy, text_of(first.text)), 11);
+    assert_int_equal(recent_digest(&copy, recent_key_of(text_of(first.text))), 11);
     buffer_free(&list);
     recent_free(&copy);
+    recent_free(&recent);
+}
+
+static void keys_of_hashes_differ_in_either_hash(void **)
+{
+    struct recent recent = {};
+    int64_t number = 0;
+
+    recent_put(&recent, (struct recent_key){.hashes = {1, 2}}, 7, 0);
+    assert_true(recent_get(&recent, (struct recent_key){.hashes = {1, 2}}, &number));
+    assert_int_equal(number, 7);
+    for (uint64_t other = 3; other < 10000; other++) { /* some of them share its bucket */
+        assert_false(recent_get(&recent, (struct recent_key){.hashes = {1, other}}, nullptr));
+        assert_false(recent_get(&recent, (struct recent_key){.hashes = {other, 2}}, nullptr));
+    }
     recent_free(&recent);
 }
 
@@ -191,4 +206,5 @@ UNIT_MAIN(cmocka_unit_test(an_empty_table_finds_nothing),
           cmocka_unit_test(a_list_restores_all_entries_and_their_age),
           cmocka_unit_test(a_list_keeps_uuids_of_other_versions),
           cmocka_unit_test(a_list_keeps_digests_and_may_be_a_part),
-          cmocka_unit_test(other_texts_are_not_lists), cmocka_unit_test(a_freed_table_can_be_used_again))
+          cmocka_unit_test(keys_of_hashes_differ_in_either_hash), cmocka_unit_test(other_texts_are_not_lists),
+          cmocka_unit_test(a_freed_table_can_be_used_again))
