@@ -1,10 +1,7 @@
 /* JSON documents: the output of --json, status pages, run.json. They are built and read with cJSON. Only
  * run.json and NET_FAULTS_FILE are read with json.h, because their seeds have 64 bits.
  *
- * cJSON stores numbers as doubles and strings as C strings. These functions add the values that it would
- * change, as raw items. Each adds a member to an object, or an element to an array if `name` is nullptr.
- *
- * cJSON allocates with memory_new in every program that uses this module, so its constructors never return
+ * cJSON allocates with memory_new in every program that links document.c, so its constructors never return
  * nullptr. */
 #ifndef ORDEM_DOCUMENT_H
 #define ORDEM_DOCUMENT_H
@@ -15,6 +12,54 @@
 #include <cjson/cJSON.h>
 #include <stdint.h>
 #include <stdio.h>
+
+/* ---- reading ----
+ *
+ * `object` may be nullptr, or no object; each member is then missing. These functions are inline, because the
+ * lab also links their callers with a student's short program, which must keep cJSON's own allocator. */
+
+/* Returns nullptr if the member is missing. */
+static inline const cJSON *document_member(const cJSON *object, const char *name)
+{
+    return cJSON_GetObjectItemCaseSensitive(object, name);
+}
+
+/* Returns `fallback` if the member is missing, or is not a string. */
+static inline const char *document_string_or(const cJSON *object, const char *name, const char *fallback)
+{
+    const char *string = cJSON_GetStringValue(document_member(object, name));
+
+    return string != nullptr ? string : fallback;
+}
+
+static inline const char *document_string(const cJSON *object, const char *name)
+{
+    return document_string_or(object, name, "");
+}
+
+static inline struct text document_text(const cJSON *object, const char *name)
+{
+    return text_of(document_string(object, name));
+}
+
+/* True if the member is one of the space-separated `words`. */
+static inline bool document_is(const cJSON *object, const char *name, const char *words)
+{
+    return text_is_one_of(document_text(object, name), words);
+}
+
+/* Returns 0 if the member is missing, or is not a number. */
+static inline int document_int(const cJSON *object, const char *name)
+{
+    const cJSON *number = document_member(object, name);
+
+    return cJSON_IsNumber(number) ? number->valueint : 0;
+}
+
+/* ---- building ----
+ *
+ * cJSON stores numbers as doubles and strings as C strings. These functions add the values that it would
+ * change, as raw items. Each adds a member to an object, or an element to an array if `name` is nullptr. */
 
 /* Returns `item`, which now belongs to `parent`: document_add(list, nullptr, cJSON_CreateObject()). */
 cJSON *document_add(cJSON *parent, const char *name, cJSON *item);

@@ -1,7 +1,7 @@
 #include "course/grade/results/class_record.h"
 
+#include "common/json/document.h"
 #include "course/grade/base/files.h"
-#include "course/grade/base/json_members.h"
 #include "lab/base/encoding.h"
 
 #include <inttypes.h>
@@ -10,7 +10,7 @@
 /* Versions before 1.2.0 graded only rules. */
 static enum interface interface_in(const cJSON *json)
 {
-    enum interface interface = interface_find(string_in(json, "interface"));
+    enum interface interface = interface_find(document_string(json, "interface"));
 
     return interface != INTERFACES ? interface : INTERFACE_RULE;
 }
@@ -19,7 +19,7 @@ enum interface class_record_interface(const char *out, const char *task)
 {
     char *text = utf8_from_file(PATH_OF("%s/class.json", out));
     cJSON *json = cJSON_Parse(text);
-    bool is_same_task = text_is(text_of(string_in(json, "task")), task);
+    bool is_same_task = text_is(document_text(json, "task"), task);
     enum interface interface = is_same_task ? interface_in(json) : INTERFACES;
 
     cJSON_Delete(json);
@@ -51,21 +51,19 @@ void class_record_load(struct class_record *record, const struct grading *gradin
 
     *record = (struct class_record){.json = cJSON_Parse(text)};
     free(text);
-    bool is_named = string_in(record->json, "task") != nullptr;
-    bool is_same_task = text_is(text_of(string_in(record->json, "task")), grading->task.name) &&
+    bool is_same_task = text_is(document_text(record->json, "task"), grading->task.name) &&
                         interface_in(record->json) == grading->interface;
     if (record->json != nullptr && !is_same_task) {
         snprintf(record->other_task, sizeof record->other_task, "%.60s (%s)",
-                 is_named ? string_in(record->json, "task") : "?",
-                 interface_name(interface_in(record->json)));
+                 document_string_or(record->json, "task", "?"), interface_name(interface_in(record->json)));
     }
     if (is_same_task) {
-        record->earlier_ladder = symbol_of(text_of(string_in(record->json, "ladder")))->string;
+        record->earlier_ladder = symbol_of(document_text(record->json, "ladder"))->string;
     }
-    if (!is_same_task || string_in(record->json, "submissions") == nullptr) {
+    if (!is_same_task || document_string_or(record->json, "submissions", nullptr) == nullptr) {
         class_record_free(record);
     }
-    record->submissions = string_in(record->json, "submissions");
+    record->submissions = document_string_or(record->json, "submissions", nullptr);
     path_format(record->points, "%s/class-points.txt", grading->out);
 }
 
@@ -98,22 +96,22 @@ void class_record_inherit(const struct class_record *record, struct grade_option
         options->points = record->points;
     }
     if (options->due == nullptr) {
-        options->due = string_in(record->json, "due");
+        options->due = document_string_or(record->json, "due", nullptr);
     }
     if (options->solution == nullptr) { /* it was checked with the class */
         options->solution = "none";
     }
     if (options->skeleton == nullptr) {
-        options->skeleton = string_in(record->json, "skeleton");
+        options->skeleton = document_string_or(record->json, "skeleton", nullptr);
     }
     if (options->seed == 0) {
-        text_to_int(text_of(string_in(record->json, "seed")), 1, INT64_MAX, &options->seed);
+        text_to_int(document_text(record->json, "seed"), 1, INT64_MAX, &options->seed);
     }
 }
 
 int class_record_students(const struct class_record *record, struct student_list *list, struct error *error)
 {
-    const cJSON *table = cJSON_GetObjectItem(record->json, "students");
+    const cJSON *table = document_member(record->json, "students");
 
     if (!cJSON_IsArray(table)) {
         return 0;

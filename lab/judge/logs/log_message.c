@@ -4,28 +4,6 @@
 
 /* ---- fields ---- */
 
-const cJSON *logged_member(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
-}
-
-const char *logged_string(const cJSON *object, const char *name)
-{
-    const char *string = cJSON_GetStringValue(logged_member(object, name));
-    return string != nullptr ? string : "";
-}
-
-int logged_number(const cJSON *object, const char *name)
-{
-    const cJSON *number = logged_member(object, name);
-    return number != nullptr ? number->valueint : 0;
-}
-
-bool logged_is(const cJSON *object, const char *name, const char *words)
-{
-    return text_is_one_of(text_of(logged_string(object, name)), words);
-}
-
 void log_message_append(char *out, size_t size, const char *string)
 {
     strncat(out, string, text_cut(text_of(string), size - strlen(out) - 1).length);
@@ -56,17 +34,18 @@ void log_message_add_assignment(struct log_message *message, const char *key, co
 
 static void add_command(struct log_message *message, const cJSON *command)
 {
-    if (logged_is(command, "operation", "SET WRITE")) { /* as the client of Paxos sends it */
-        log_message_add_assignment(message, logged_string(command, "resource"),
-                                   logged_member(command, "data"));
-    } else if (logged_is(command, "command_type", "SET")) {
-        log_message_add_assignment(message, logged_string(command, "key"), logged_member(command, "value"));
-    } else if (logged_is(command, "command_type", "publish")) {
-        APPEND(message->text, logged_string(command, "value"));
+    if (document_is(command, "operation", "SET WRITE")) { /* as the client of Paxos sends it */
+        log_message_add_assignment(message, document_string(command, "resource"),
+                                   document_member(command, "data"));
+    } else if (document_is(command, "command_type", "SET")) {
+        log_message_add_assignment(message, document_string(command, "key"),
+                                   document_member(command, "value"));
+    } else if (document_is(command, "command_type", "publish")) {
+        APPEND(message->text, document_string(command, "value"));
     } else {
-        APPEND(message->text, logged_string(command, "command_type"));
-        APPEND(message->text, logged_member(command, "key") != nullptr ? " " : "");
-        APPEND(message->text, logged_string(command, "key"));
+        APPEND(message->text, document_string(command, "command_type"));
+        APPEND(message->text, document_member(command, "key") != nullptr ? " " : "");
+        APPEND(message->text, document_string(command, "key"));
     }
 }
 
@@ -74,16 +53,16 @@ static void add_command(struct log_message *message, const cJSON *command)
 
 static void read_ballot(struct log_message *message, const cJSON *object)
 {
-    if (logged_number(object, "proposalNumber") > 0) {
-        snprintf(message->label, sizeof message->label, "%d.%d", logged_number(object, "proposalNumber"),
-                 logged_number(object, "proposerId"));
+    if (document_int(object, "proposalNumber") > 0) {
+        snprintf(message->label, sizeof message->label, "%d.%d", document_int(object, "proposalNumber"),
+                 document_int(object, "proposerId"));
     }
 }
 
 struct log_message log_message_of_proposal(const cJSON *proposal)
 {
-    struct log_message message = {.number = logged_number(proposal, "instanceId")};
-    const cJSON *commands = logged_member(proposal, "value");
+    struct log_message message = {.number = document_int(proposal, "instanceId")};
+    const cJSON *commands = document_member(proposal, "value");
 
     read_ballot(&message, proposal);
     for (int i = 0; i < cJSON_GetArraySize(commands); i++) {
@@ -112,8 +91,8 @@ static void add_proposal(struct log_message *message, const cJSON *object)
 static void read_paxos_body(struct log_message *message, const cJSON *body)
 {
     const cJSON *proposals =
-        logged_member(body, logged_member(body, "proposals") != nullptr ? "proposals" : "accepted");
-    const cJSON *instances = logged_member(body, "instances");
+        document_member(body, document_member(body, "proposals") != nullptr ? "proposals" : "accepted");
+    const cJSON *instances = document_member(body, "instances");
 
     for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
         add_proposal(message, cJSON_GetArrayItem(proposals, i));
@@ -124,7 +103,7 @@ static void read_paxos_body(struct log_message *message, const cJSON *body)
     }
     /* Phase 1 is about all instances from one on. */
     if (message->detail[0] == '\0' && text_is_one_of(text_of(message->kind), "prepare promise")) {
-        append_item(message->detail, STRING_OF("#%d…", logged_number(body, "instanceId")));
+        append_item(message->detail, STRING_OF("#%d…", document_int(body, "instanceId")));
     }
     read_ballot(message, body);
 }
@@ -153,16 +132,16 @@ struct log_message log_message_of_line(const cJSON *line)
 {
     struct log_message message = {};
 
-    message.number = logged_number(line, logged_member(line, "up_to") != nullptr ? "up_to" : "seq");
+    message.number = document_int(line, document_member(line, "up_to") != nullptr ? "up_to" : "seq");
     if (message.number > 0) {
         snprintf(message.label, sizeof message.label, "%d", (int)message.number);
     }
-    APPEND(message.kind, logged_string(line, "kind"));
-    APPEND(message.uuid, logged_string(line, "message_uuid"));
-    APPEND(message.from, logged_string(line, "sender_id"));
+    APPEND(message.kind, document_string(line, "kind"));
+    APPEND(message.uuid, document_string(line, "message_uuid"));
+    APPEND(message.from, document_string(line, "sender_id"));
     add_command(&message, line);
-    if (logged_member(line, "body") != nullptr) {
-        cJSON *body = cJSON_Parse(logged_string(line, "body"));
+    if (document_member(line, "body") != nullptr) {
+        cJSON *body = cJSON_Parse(document_string(line, "body"));
         read_paxos_body(&message, body);
         cJSON_Delete(body);
     }

@@ -31,14 +31,6 @@ const char *log_message_chat_step(struct text service, bool is_to_server);
 /* Appends "KEY = VALUE" to the message's text. */
 void log_message_add_assignment(struct log_message *message, const char *key, const cJSON *value);
 
-/* The members of an object, which may be nullptr. A missing member is nullptr, "" or 0. */
-const cJSON *logged_member(const cJSON *object, const char *name);
-const char *logged_string(const cJSON *object, const char *name);
-int logged_number(const cJSON *object, const char *name);
-
-/* True if the member is one of the space-separated `words`. */
-bool logged_is(const cJSON *object, const char *name, const char *words);
-
 /* Appends as many whole characters as fit into an array of char. */
 #define APPEND(array, string) log_message_append(array, sizeof(array), string)
 void log_message_append(char *out, size_t size, const char *string);

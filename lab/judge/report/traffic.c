@@ -15,28 +15,29 @@
 
 static enum traffic_type type_of_fault(const struct traffic *traffic, const cJSON *line)
 {
-    bool is_about_command = logged_member(line, "message_uuid") != nullptr;
+    bool is_about_command = document_member(line, "message_uuid") != nullptr;
 
-    if (logged_is(line, "fault", "hold")) {
+    if (document_is(line, "fault", "hold")) {
         return TRAFFIC_HOLD;
     }
-    if (logged_is(line, "fault", "release duplicate") && logged_member(line, "number") != nullptr) {
+    if (document_is(line, "fault", "release duplicate") && document_member(line, "number") != nullptr) {
         return TRAFFIC_RELEASE;
     }
-    if (logged_is(line, "fault", "drop")) {
+    if (document_is(line, "fault", "drop")) {
         return TRAFFIC_DROP;
     }
-    if (logged_is(line, "fault", "pass")) {
+    if (document_is(line, "fault", "pass")) {
         return TRAFFIC_ARRIVAL;
     }
-    if (logged_is(line, "fault", "timeout")) {
+    if (document_is(line, "fault", "timeout")) {
         return TRAFFIC_TIMEOUT;
     }
-    if (is_about_command && logged_is(line, "fault", "partition")) {
+    if (is_about_command && document_is(line, "fault", "partition")) {
         return traffic->has_datagrams ? TRAFFIC_LOSS : TRAFFIC_STALL;
     }
     /* On a stream, a loss is only a delay. */
-    if (is_about_command && logged_is(line, "fault", "loss") && logged_member(line, "delay_ms") == nullptr) {
+    if (is_about_command && document_is(line, "fault", "loss") &&
+        document_member(line, "delay_ms") == nullptr) {
         return TRAFFIC_LOSS;
     }
     return TRAFFIC_IGNORED;
@@ -61,19 +62,19 @@ static enum traffic_type type_of(const struct traffic *traffic, const cJSON *lin
         {"heal", "node", TRAFFIC_HEAL},
     };
 
-    if (logged_is(line, "event", "fault")) {
+    if (document_is(line, "event", "fault")) {
         return type_of_fault(traffic, line);
     }
-    if (logged_is(line, "command_type", "register login channel subscribe leave message")) {
+    if (document_is(line, "command_type", "register login channel subscribe leave message")) {
         return TRAFFIC_IGNORED; /* of the chat, the diagram shows only the posts */
     }
-    const char *state = logged_string(line, "state");
-    if (logged_is(line, "event", "elect") && !traffic_same(state, "takes over") &&
+    const char *state = document_string(line, "state");
+    if (document_is(line, "event", "elect") && !traffic_same(state, "takes over") &&
         !log_election_is_won(text_of(state))) {
         return TRAFFIC_IGNORED; /* a server of the chat follows, or waits */
     }
     for (size_t i = 0; i < COUNT_OF(types); i++) {
-        if (logged_is(line, "event", types[i].event) && logged_member(line, types[i].needs) != nullptr) {
+        if (document_is(line, "event", types[i].event) && document_member(line, types[i].needs) != nullptr) {
             return types[i].type;
         }
     }
@@ -130,12 +131,12 @@ static void add_event(struct traffic *traffic, struct traffic_event *event)
  * also as the key. */
 static void disguise_as_command(cJSON *line)
 {
-    char *stamp = cJSON_PrintUnformatted(logged_member(line, "stamp"));
-    uint64_t id = random_hash(text_of(logged_string(line, "sender_id")));
+    char *stamp = cJSON_PrintUnformatted(document_member(line, "stamp"));
+    uint64_t id = random_hash(document_text(line, "sender_id"));
 
     if (stamp != nullptr) {
         id ^= random_hash(text_of(stamp));
-        const char *text = cJSON_GetStringValue(logged_member(line, "stamp")); /* without its escapes */
+        const char *text = document_string_or(line, "stamp", nullptr); /* without its escapes */
         cJSON_AddStringToObject(line, "key", text != nullptr ? text : stamp);
     }
     cJSON_AddStringToObject(line, "message_uuid", STRING_OF("%" PRIx64, id));
@@ -144,9 +145,9 @@ static void disguise_as_command(cJSON *line)
 
 static uint64_t identify_copy(const cJSON *line)
 {
-    char *stamp = cJSON_PrintUnformatted(logged_member(line, "stamp"));
+    char *stamp = cJSON_PrintUnformatted(document_member(line, "stamp"));
     const char *route =
-        STRING_OF("%s %s", logged_string(line, "forwarder_id"), logged_string(line, "receiver_id"));
+        STRING_OF("%s %s", document_string(line, "forwarder_id"), document_string(line, "receiver_id"));
     uint64_t copy = random_mix(random_hash(text_of(stamp)), random_hash(text_of(route)));
 
     cJSON_free(stamp);
@@ -156,24 +157,24 @@ static uint64_t identify_copy(const cJSON *line)
 /* A short program logs the seconds since 1970, as a number. */
 static bool read_time(const cJSON *line, int64_t *wall_us)
 {
-    const cJSON *time = logged_member(line, "ts");
+    const cJSON *time = document_member(line, "ts");
 
     if (cJSON_IsNumber(time)) {
         return clock_parse_any(text_of(STRING_OF("%.6f", cJSON_GetNumberValue(time))), wall_us);
     }
-    return clock_parse(text_of(logged_string(line, "ts")), wall_us);
+    return clock_parse(document_text(line, "ts"), wall_us);
 }
 
 static void read_line(struct traffic *traffic, cJSON *line)
 {
-    struct traffic_event event = {.is_between_rules = logged_is(line, "command_type", "RULE")};
+    struct traffic_event event = {.is_between_rules = document_is(line, "command_type", "RULE")};
 
     if (event.is_between_rules) {
         disguise_as_command(line);
     }
     event.type = type_of(traffic, line);
     traffic->has_datagrams |=
-        logged_is(line, "event", "start") && part_has(text_of(logged_string(line, "part")), HAS_DATAGRAMS);
+        document_is(line, "event", "start") && part_has(document_text(line, "part"), HAS_DATAGRAMS);
     if (event.type == TRAFFIC_IGNORED || !read_time(line, &event.wall_us)) {
         return;
     }
@@ -182,17 +183,17 @@ static void read_line(struct traffic *traffic, cJSON *line)
     }
     event.message = log_message_of_line(line);
     event.copy = identify_copy(line);
-    event.is_going = logged_is(line, "direction", "going");
-    event.is_answer = logged_is(line, "direction", "coming");
-    event.held_as = logged_number(line, "number");
-    APPEND(event.node, logged_string(line, traffic_is_intervention(event.type) ? "target" : "node"));
-    APPEND(event.peer, logged_string(line, "peer"));
+    event.is_going = document_is(line, "direction", "going");
+    event.is_answer = document_is(line, "direction", "coming");
+    event.held_as = document_int(line, "number");
+    APPEND(event.node, document_string(line, traffic_is_intervention(event.type) ? "target" : "node"));
+    APPEND(event.peer, document_string(line, "peer"));
     if (event.type == TRAFFIC_CUT) {
-        APPEND(event.message.text, logged_string(line, "target"));
+        APPEND(event.message.text, document_string(line, "target"));
     } else if (event.type == TRAFFIC_RECOVER) {
-        event.message.number = logged_number(line, "installed_seq");
+        event.message.number = document_int(line, "installed_seq");
     }
-    traffic->is_traced |= logged_is(line, "fault", "pass");
+    traffic->is_traced |= document_is(line, "fault", "pass");
     traffic->has_messages |= event.type == TRAFFIC_HOLD || event.type == TRAFFIC_ARRIVAL;
     bool recovers_nothing = event.type == TRAFFIC_RECOVER && event.message.number <= 0;
     if (!repeats_ack(traffic, &event) && !recovers_nothing) {

@@ -137,25 +137,18 @@ static void read_command(struct held_item *item, const struct json_object *line)
     text_copy(item->value, sizeof item->value, json_object_text(line, "value"));
 }
 
-static struct text string_of(const cJSON *object, const char *name)
-{
-    const char *string = cJSON_GetStringValue(cJSON_GetObjectItem(object, name));
-
-    return text_of(string != nullptr ? string : "");
-}
-
 /* Reads the first command in an acceptor's message to a learner (paxos/wire/message_json.h). */
 static void read_vote(struct held_item *item, const struct json_object *line)
 {
     struct text json = json_object_text(line, "body");
     cJSON *body = cJSON_ParseWithLength(json.bytes, json.length);
-    const cJSON *proposal = cJSON_GetArrayItem(cJSON_GetObjectItem(body, "accepted"), 0);
-    const cJSON *command = cJSON_GetArrayItem(cJSON_GetObjectItem(proposal, "value"), 0);
+    const cJSON *proposal = cJSON_GetArrayItem(document_member(body, "accepted"), 0);
+    const cJSON *command = cJSON_GetArrayItem(document_member(proposal, "value"), 0);
 
     text_copy(item->sender, sizeof item->sender, json_object_text(line, "node"));
     text_copy(item->receiver, sizeof item->receiver, json_object_text(line, "peer"));
-    text_copy(item->key, sizeof item->key, string_of(command, "key"));
-    text_copy(item->value, sizeof item->value, string_of(command, "value"));
+    text_copy(item->key, sizeof item->key, document_text(command, "key"));
+    text_copy(item->value, sizeof item->value, document_text(command, "value"));
     cJSON_Delete(body);
 }
 

@@ -9,8 +9,8 @@
  * latest verdict that had one. */
 static void keep_violation(cJSON *verdict, const cJSON *previous)
 {
-    bool was_violated = cJSON_GetArraySize(logged_member(previous, "violated")) > 0;
-    const cJSON *earlier = was_violated ? previous : logged_member(previous, "earlier");
+    bool was_violated = cJSON_GetArraySize(document_member(previous, "violated")) > 0;
+    const cJSON *earlier = was_violated ? previous : document_member(previous, "earlier");
 
     if (earlier != nullptr) {
         document_add(verdict, "earlier", cJSON_Duplicate(earlier, true));
@@ -29,7 +29,7 @@ static void add_verdict(struct backend *backend, const char *language, const cJS
     cJSON_AddStringToObject(object, "sentence", buffer_string(&verdict.sentence));
     backend->is_violated = cJSON_GetArraySize(verdict.violated) > 0;
     if (!backend->is_violated) {
-        keep_violation(object, logged_member(previous, language));
+        keep_violation(object, document_member(previous, language));
     }
     buffer_free(&backend->violated);
     backend->violated = verdict.names;

@@ -21,13 +21,13 @@ static void put_value(struct board *board, int card, const char *key, const cJSO
 
 static void add_transit(struct board *board, int holder, const cJSON *line)
 {
-    int peer = scene_find_card(board->scene, text_of(logged_string(line, "peer")));
-    bool is_outgoing = logged_is(line, "direction", "going") && peer != SCENE_NO_CARD;
+    int peer = scene_find_card(board->scene, document_text(line, "peer"));
+    bool is_outgoing = document_is(line, "direction", "going") && peer != SCENE_NO_CARD;
     struct board_item item = item_of(is_outgoing ? peer : holder, line);
 
     item.route.source = is_outgoing ? holder : peer;
     item.route.holder = holder;
-    item.route.held_as = logged_number(line, "number");
+    item.route.held_as = document_int(line, "number");
     if (item.content.from[0] == '\0' && item.route.source != SCENE_NO_CARD) {
         APPEND(item.content.from, board->scene->cards[item.route.source].name);
     }
@@ -54,22 +54,22 @@ void board_lose_process(struct board *board, int card)
 static void read_fault(struct board *board, int card, const cJSON *line)
 {
     struct logged_state *state = &board->cards[card].logged;
-    int number = logged_number(line, "number");
-    int peer = scene_find_card(board->scene, text_of(logged_string(line, "peer")));
+    int number = document_int(line, "number");
+    int peer = scene_find_card(board->scene, document_text(line, "peer"));
 
-    if (logged_is(line, "kind", "learn") && logged_is(line, "fault", "hold pass")) {
+    if (document_is(line, "kind", "learn") && document_is(line, "fault", "hold pass")) {
         board_count_learn(board, card, line);
     }
-    if (logged_is(line, "fault", "hold")) {
+    if (document_is(line, "fault", "hold")) {
         add_transit(board, card, line);
-    } else if (logged_is(line, "fault", "release drop duplicate") && number > 0) {
+    } else if (document_is(line, "fault", "release drop duplicate") && number > 0) {
         drop_transit(board, card, number);
-    } else if (logged_is(line, "fault", "timeout")) {
+    } else if (document_is(line, "fault", "timeout")) {
         state->timeouts = number;
-    } else if (logged_is(line, "fault", "settings")) {
-        snprintf(state->hold, sizeof state->hold, "%s", logged_string(line, "hold"));
-        snprintf(state->partition, sizeof state->partition, "%s", logged_string(line, "partition"));
-    } else if (logged_is(line, "fault", "pass") && logged_is(line, "kind", "promise accepted") &&
+    } else if (document_is(line, "fault", "settings")) {
+        snprintf(state->hold, sizeof state->hold, "%s", document_string(line, "hold"));
+        snprintf(state->partition, sizeof state->partition, "%s", document_string(line, "partition"));
+    } else if (document_is(line, "fault", "pass") && document_is(line, "kind", "promise accepted") &&
                peer != SCENE_NO_CARD) {
         struct log_message answer = log_message_of_line(line);
         board_count_answer(board, card, peer, &answer);
@@ -121,14 +121,14 @@ static void read_sequencer_line(struct board *board, int card, const cJSON *line
 {
     struct board_item item = item_of(card, line);
 
-    if (logged_is(line, "event", "receive send")) {
+    if (document_is(line, "event", "receive send")) {
         board_put(board, PLACE_PAST, &item);
     }
-    if (logged_is(line, "event", "send")) {
+    if (document_is(line, "event", "send")) {
         board_put(board, PLACE_DELIVERED, &item);
         put_last_number(board, card, item.content.number);
-    } else if (logged_is(line, "event", "recover") && logged_number(line, "next_seq") > 1) {
-        put_last_number(board, card, logged_number(line, "next_seq") - 1);
+    } else if (document_is(line, "event", "recover") && document_int(line, "next_seq") > 1) {
+        put_last_number(board, card, document_int(line, "next_seq") - 1);
     }
 }
 
@@ -140,11 +140,11 @@ static void read_chat_line(struct board *board, int card, const cJSON *line)
 {
     struct board_item item = item_of(card, line);
 
-    if (logged_is(line, "event", "deliver") && logged_is(line, "command_type", "publish")) {
+    if (document_is(line, "event", "deliver") && document_is(line, "command_type", "publish")) {
         board_put(board, PLACE_DELIVERED, &item);
-    } else if (logged_is(line, "event", "recover") && logged_member(line, "seq") != nullptr) {
+    } else if (document_is(line, "event", "recover") && document_member(line, "seq") != nullptr) {
         board_drop_range(board, card, PLACE_DELIVERED, item.content.number + 1, INT64_MAX);
-    } else if (logged_is(line, "event", "receive") && logged_is(line, "service", "register")) {
+    } else if (document_is(line, "event", "receive") && document_is(line, "service", "register")) {
         board->probed = card;
     }
 }
@@ -154,9 +154,9 @@ static void read_delivery(struct board *board, int card, const cJSON *line)
     struct board_item item = item_of(card, line);
 
     board_drop(board, board_find(board, card, PLACE_WAITING, item.name));
-    if (logged_is(line, "command_type", "SET")) {
-        put_value(board, card, logged_string(line, "key"), logged_member(line, "value"));
-        APPEND(item.key, logged_string(line, "key"));
+    if (document_is(line, "command_type", "SET")) {
+        put_value(board, card, document_string(line, "key"), document_member(line, "value"));
+        APPEND(item.key, document_string(line, "key"));
     }
     if (board->scene->cards[card].kind == MEMBER_LEARNER) {
         item.content.label[0] = '\0'; /* its seq counts commands, but the page's numbers are instances */
@@ -167,25 +167,25 @@ static void read_delivery(struct board *board, int card, const cJSON *line)
 static void read_store_line(struct board *board, int card, const cJSON *line)
 {
     struct board_item item = item_of(card, line);
-    int installed = logged_number(line, "installed_seq");
-    const cJSON *snapshot = logged_member(line, "snapshot");
+    int installed = document_int(line, "installed_seq");
+    const cJSON *snapshot = document_member(line, "snapshot");
 
-    if (logged_is(line, "event", "start")) {
+    if (document_is(line, "event", "start")) {
         board_clear(board, card, PLACE_WAITING);
         board_clear(board, card, PLACE_DELIVERED);
         board_clear(board, card, PLACE_VALUE);
-    } else if (logged_is(line, "event", "send") && find_sequencer(board) != SCENE_NO_CARD) {
+    } else if (document_is(line, "event", "send") && find_sequencer(board) != SCENE_NO_CARD) {
         board_put(board, PLACE_PAST, &item);
-    } else if (logged_is(line, "event", "hold") && board->scene->cards[card].kind == MEMBER_NODE) {
+    } else if (document_is(line, "event", "hold") && board->scene->cards[card].kind == MEMBER_NODE) {
         board_put(board, PLACE_WAITING, &item);
-    } else if (logged_is(line, "event", "deliver")) {
+    } else if (document_is(line, "event", "deliver")) {
         read_delivery(board, card, line);
-    } else if (logged_is(line, "event", "recover") && installed > 0) {
+    } else if (document_is(line, "event", "recover") && installed > 0) {
         board_drop_range(board, card, PLACE_WAITING, 1, installed);
         item = (struct board_item){.card = card, .content.kind = "recovered"};
         snprintf(item.content.label, sizeof item.content.label, "%d", installed);
         board_add(board, PLACE_DELIVERED, &item);
-    } else if (logged_is(line, "event", "state") && snapshot != nullptr) {
+    } else if (document_is(line, "event", "state") && snapshot != nullptr) {
         board_clear(board, card, PLACE_VALUE);
         for (const cJSON *value = snapshot->child; value != nullptr; value = value->next) {
             put_value(board, card, value->string, value);
@@ -226,10 +226,10 @@ static void install_writes(struct board *board, int card, int64_t installed)
 
 static void read_learner_line(struct board *board, int card, const cJSON *line)
 {
-    if (logged_is(line, "event", "start")) {
+    if (document_is(line, "event", "start")) {
         remember_writes(board, card);
-    } else if (logged_is(line, "event", "recover")) {
-        install_writes(board, card, logged_number(line, "installed_seq"));
+    } else if (document_is(line, "event", "recover")) {
+        install_writes(board, card, document_int(line, "installed_seq"));
     }
     read_store_line(board, card, line);
 }
@@ -240,13 +240,13 @@ static void read_line(struct board *board, int card, const cJSON *line)
 {
     enum member_kind kind = board->scene->cards[card].kind;
 
-    if (logged_is(line, "event", "start")) {
+    if (document_is(line, "event", "start")) {
         board->cards[card].logged = (struct logged_state){};
     }
-    if (logged_is(line, "event", "start ready deliver elect step_down")) {
+    if (document_is(line, "event", "start ready deliver elect step_down")) {
         board->changes++; /* the verdict may change */
     }
-    if (logged_is(line, "event", "fault")) {
+    if (document_is(line, "event", "fault")) {
         read_fault(board, card, line);
     } else if (kind == MEMBER_SERVER) {
         read_chat_line(board, card, line);
@@ -266,7 +266,7 @@ static void read_line(struct board *board, int card, const cJSON *line)
 void board_read_log_line(struct board *board, struct text text)
 {
     cJSON *line = cJSON_ParseWithLength(text.bytes, text.length);
-    int card = scene_find_card(board->scene, text_of(logged_string(line, "node")));
+    int card = scene_find_card(board->scene, document_text(line, "node"));
 
     if (card != SCENE_NO_CARD) {
         read_line(board, card, line);

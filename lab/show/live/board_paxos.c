@@ -106,13 +106,13 @@ static void put_ballot(struct board *board, int card, const char *kind, int roun
 
 void board_read_proposer_line(struct board *board, int card, const cJSON *line)
 {
-    int proposer = logged_number(line, "proposer_id");
+    int proposer = document_int(line, "proposer_id");
 
-    if (logged_is(line, "event", "prepare")) {
-        put_ballot(board, card, "preparing", logged_number(line, "proposal_number"), proposer);
-    } else if (logged_is(line, "event", "elect")) {
-        put_ballot(board, card, "leading", logged_number(line, "epoch"), proposer);
-    } else if (logged_is(line, "event", "start outbid step_down follow")) {
+    if (document_is(line, "event", "prepare")) {
+        put_ballot(board, card, "preparing", document_int(line, "proposal_number"), proposer);
+    } else if (document_is(line, "event", "elect")) {
+        put_ballot(board, card, "leading", document_int(line, "epoch"), proposer);
+    } else if (document_is(line, "event", "start outbid step_down follow")) {
         put_ballot(board, card, "following", 0, 0);
     }
 }
@@ -141,10 +141,10 @@ void board_count_answer(struct board *board, int proposer, int acceptor, const s
 
 static bool reports_instance(const cJSON *promise, int64_t instance)
 {
-    const cJSON *accepted = logged_member(promise, "accepted");
+    const cJSON *accepted = document_member(promise, "accepted");
 
     for (int i = 0; i < cJSON_GetArraySize(accepted); i++) {
-        if (logged_number(cJSON_GetArrayItem(accepted, i), "instanceId") == instance) {
+        if (document_int(cJSON_GetArrayItem(accepted, i), "instanceId") == instance) {
             return true;
         }
     }
@@ -159,7 +159,7 @@ static void check_omissions(struct board *board, const struct board_item *promis
         bool is_accepted =
             past->place == PLACE_PAST && past->card == promise->card && is_kind(past, "accepted");
         bool is_asked_for =
-            instance >= logged_number(body, "instanceId") && instance > logged_number(body, "forgotten");
+            instance >= document_int(body, "instanceId") && instance > document_int(body, "forgotten");
         if (is_accepted && is_asked_for && is_lower(past, promise) && !reports_instance(body, instance)) {
             note_violation(board, BREACH_OMISSION, past, promise);
         }
@@ -189,7 +189,7 @@ static void read_promise(struct board *board, int card, const cJSON *line, const
 
 static void read_votes(struct board *board, int card, const cJSON *body)
 {
-    const cJSON *proposals = logged_member(body, "accepted");
+    const cJSON *proposals = document_member(body, "accepted");
 
     for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
         struct board_item vote = acceptance_of(card, cJSON_GetArrayItem(proposals, i));
@@ -203,25 +203,25 @@ static void read_votes(struct board *board, int card, const cJSON *body)
  * answers are checked. The lines `promise` and `recover` show its memory. */
 void board_read_acceptor_line(struct board *board, int card, const cJSON *line)
 {
-    if (logged_is(line, "event", "answer")) {
-        cJSON *body = cJSON_Parse(logged_string(line, "body"));
-        if (logged_is(line, "kind", "promise")) {
+    if (document_is(line, "event", "answer")) {
+        cJSON *body = cJSON_Parse(document_string(line, "body"));
+        if (document_is(line, "kind", "promise")) {
             read_promise(board, card, line, body);
         } else {
             read_votes(board, card, body);
         }
         cJSON_Delete(body);
-    } else if (logged_is(line, "event", "promise recover") &&
-               logged_member(line, "proposal_number") != nullptr) {
-        put_ballot(board, card, "promised", logged_number(line, "proposal_number"),
-                   logged_number(line, "proposer_id"));
+    } else if (document_is(line, "event", "promise recover") &&
+               document_member(line, "proposal_number") != nullptr) {
+        put_ballot(board, card, "promised", document_int(line, "proposal_number"),
+                   document_int(line, "proposer_id"));
     }
 }
 
 void board_count_learn(struct board *board, int acceptor, const cJSON *line)
 {
-    cJSON *body = cJSON_Parse(logged_string(line, "body"));
-    const cJSON *proposals = logged_member(body, "accepted");
+    cJSON *body = cJSON_Parse(document_string(line, "body"));
+    const cJSON *proposals = document_member(body, "accepted");
 
     for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
         struct board_item vote = acceptance_of(acceptor, cJSON_GetArrayItem(proposals, i));

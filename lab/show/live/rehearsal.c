@@ -35,8 +35,8 @@ static void print_card(const struct board *board, int card)
 
 static void print_step(const struct player *player)
 {
-    const cJSON *verdict = logged_member(player->backend.verdict, words_are_portuguese() ? "pt" : "en");
-    const cJSON *violated = logged_member(verdict, "violated");
+    const cJSON *verdict = document_member(player->backend.verdict, words_are_portuguese() ? "pt" : "en");
+    const cJSON *violated = document_member(verdict, "violated");
 
     printf("%2u. %s\n", player->step_number, phrase_choose(&player->step->phrase));
     for (int card = 0; card < player->backend.scene->card_count; card++) {
@@ -45,7 +45,7 @@ static void print_step(const struct player *player)
     /* Explain the violation of an exercise here, because it leaves no logs that the user could read. */
     bool explains = player->backend.is_violated && scene_is_exercise(player->backend.scene);
     if (explains) {
-        printf("    ✗ %s\n", logged_string(verdict, "sentence"));
+        printf("    ✗ %s\n", document_string(verdict, "sentence"));
     }
     for (int i = 0; i < cJSON_GetArraySize(violated); i++) {
         const char *title = cJSON_GetStringValue(cJSON_GetArrayItem(violated, i));

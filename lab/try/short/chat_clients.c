@@ -77,7 +77,7 @@ static uint32_t posts_of_channel(const char *channel)
 /* Returns post_count for a post that no client has typed. `listed` has a bit for each earlier item's post. */
 static unsigned post_in(const cJSON *item, uint32_t listed)
 {
-    const char *text = content_string(item, "message");
+    const char *text = document_string(item, "message");
     unsigned post = conditions_number_of(text);
 
     if (post >= chat.post_count || is_second(post) || strcmp(text, conditions_text(post)) != 0) {
@@ -86,7 +86,7 @@ static unsigned post_in(const cJSON *item, uint32_t listed)
     if ((listed & 1U << post) != 0 && chat.second_post > 0 && chat.posts[chat.second_post].original == post) {
         post = chat.second_post;
     }
-    bool has_its_user = strcmp(content_string(item, "user"), client_names[chat.posts[post].client]) == 0;
+    bool has_its_user = strcmp(document_string(item, "user"), client_names[chat.posts[post].client]) == 0;
     return has_its_user ? post : chat.post_count;
 }
 
@@ -100,7 +100,7 @@ static void cite_with_history(unsigned post)
 static void judge_history(const cJSON *answer, const char *server, const char *channel)
 {
     const uint32_t of_channel = posts_of_channel(channel);
-    const cJSON *items = cJSON_GetObjectItemCaseSensitive(answer, "messages");
+    const cJSON *items = document_member(answer, "messages");
     const cJSON *item;
     uint32_t listed = 0;
     unsigned too_early = POSTS_MAX;
@@ -115,8 +115,8 @@ static void judge_history(const cJSON *answer, const char *server, const char *c
 
             recorder_violation(FAILURE_DISAGREEMENT,
                                _("The history of %s has the post %s by %s, which was never typed"), server,
-                               content_quote(content_string(item, "message"), text),
-                               content_quote(content_string(item, "user"), user));
+                               content_quote(document_string(item, "message"), text),
+                               content_quote(document_string(item, "user"), user));
             return;
         }
         if ((of_channel & 1U << post) == 0) {
@@ -177,7 +177,7 @@ static void on_answer(unsigned server, unsigned request, struct text bytes)
 {
     struct client *client = &chat.clients[client_of(request)];
     cJSON *answer = content_parse(bytes);
-    bool is_ok = text_is_one_of(text_of(content_string(answer, "status")), "OK sucesso");
+    bool is_ok = document_is(answer, "status", "OK sucesso");
 
     if (client->request == request && is_ok) {
         trace_note_change(NO_PROCESS);

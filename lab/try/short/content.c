@@ -71,9 +71,9 @@ cJSON *content_parse(struct text bytes)
 {
     bool is_msgpack = bytes.length > 0 && (unsigned char)bytes.bytes[0] >= 0x80; /* as each map begins */
     cJSON *message = is_msgpack ? parse_msgpack(bytes) : cJSON_ParseWithLength(bytes.bytes, bytes.length);
-    const char *service = content_string(message, "service");
+    const char *service = document_string(message, "service");
 
-    if (service[0] == '\0' || !cJSON_IsObject(cJSON_GetObjectItemCaseSensitive(message, "data"))) {
+    if (service[0] == '\0' || !cJSON_IsObject(document_member(message, "data"))) {
         return message;
     }
     cJSON *data = cJSON_DetachItemFromObjectCaseSensitive(message, "data");
@@ -82,17 +82,10 @@ cJSON *content_parse(struct text bytes)
     return data;
 }
 
-const char *content_string(const cJSON *message, const char *field)
-{
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(message, field);
-
-    return cJSON_IsString(item) ? item->valuestring : "";
-}
-
 static const char *kind_field_of(const cJSON *message)
 {
     for (size_t i = 0; i < COUNT_OF(kind_fields); i++) {
-        if (content_string(message, kind_fields[i])[0] != '\0') {
+        if (document_string(message, kind_fields[i])[0] != '\0') {
             return kind_fields[i];
         }
     }
@@ -101,12 +94,12 @@ static const char *kind_field_of(const cJSON *message)
 
 const char *content_kind(const cJSON *message)
 {
-    return content_string(message, kind_field_of(message));
+    return document_string(message, kind_field_of(message));
 }
 
 bool content_is_heartbeat(const cJSON *message)
 {
-    return text_is_one_of(text_of(content_string(message, "service")), "heartbeat coordinator");
+    return document_is(message, "service", "heartbeat coordinator");
 }
 
 /* ---- words ---- */
@@ -186,7 +179,7 @@ static bool is_hidden(const cJSON *message, const cJSON *field)
 
 static void add_number(struct buffer *out, const cJSON *message)
 {
-    const cJSON *seq = cJSON_GetObjectItemCaseSensitive(message, "seq");
+    const cJSON *seq = document_member(message, "seq");
 
     if (seq != nullptr) {
         separate(out);

@@ -2,18 +2,13 @@
 #ifndef ORDEM_SHORT_CONTENT_H
 #define ORDEM_SHORT_CONTENT_H
 
-#include "common/base/text.h"
-
-#include <cjson/cJSON.h>
+#include "common/json/document.h"
 
 #define CONTENT_WORDS_SIZE 128
 
 /* Reads JSON or MessagePack. The fields of a chat message's "data" become fields of the message. The caller
  * frees the result, which is nullptr for other bytes. */
 cJSON *content_parse(struct text bytes);
-
-/* Returns a field that is a string, or "". */
-const char *content_string(const cJSON *message, const char *field);
 
 /* Returns a word such as SET, prepare or heartbeat; "" if the message has none. */
 const char *content_kind(const cJSON *message);

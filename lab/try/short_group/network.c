@@ -4,6 +4,7 @@
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/config.h"
+#include "common/json/document.h"
 #include "common/log/event.h"
 #include "common/memory.h"
 #include "common/net/faults/fault_link.h"
@@ -45,14 +46,9 @@ static bool part_has_broker;
 
 /* ---- a message, as the logs and the network see it ---- */
 
-static struct text text_in(const cJSON *object, const char *field)
-{
-    return text_of(cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, field)));
-}
-
 static bool is_control(const cJSON *message)
 {
-    return text_in(message, "control").length > 0 && text_in(message, "command_type").length == 0;
+    return document_text(message, "control").length > 0 && document_text(message, "command_type").length == 0;
 }
 
 /* The route tells the copies of one message apart. `queue` is empty for a broadcast, and nullptr for a
@@ -68,7 +64,7 @@ static struct message_route route_of(const cJSON *message, struct text sender, s
         route.receiver_id = text_of(SHORT_MULTICAST_RECEIVER);
     }
     /* As in the full program, a sequencer does not count as a forwarder. */
-    if (!text_equal(sender, text_in(message, "sender_id")) && !text_is(sender, "sequencer")) {
+    if (!text_equal(sender, document_text(message, "sender_id")) && !text_is(sender, "sequencer")) {
         route.forwarder_id = sender;
     }
     return route;
@@ -113,15 +109,15 @@ static struct parcel *parcel_copy(const char *json, const struct message *fields
 static struct parcel *parcel_new(const cJSON *message, struct text sender, struct text queue)
 {
     char *json = cJSON_PrintUnformatted(message);
-    char *value = cJSON_PrintUnformatted(cJSON_GetObjectItemCaseSensitive(message, "value"));
+    char *value = cJSON_PrintUnformatted(document_member(message, "value"));
     cJSON *own_fields = command_stamp(message);
     char *stamp = cJSON_PrintUnformatted(own_fields);
-    const cJSON *seq = cJSON_GetObjectItemCaseSensitive(message, "seq");
+    const cJSON *seq = document_member(message, "seq");
     struct message fields = {.references = 1,
                              .command_type = COMMAND_RULE,
                              .sender_id = sender,
                              .seq = MESSAGE_NO_SEQ};
-    struct text type = text_in(message, "command_type");
+    struct text type = document_text(message, "command_type");
     bool is_command = type.length > 0;
     bool is_logged = is_command || is_control(message);
 
@@ -130,14 +126,14 @@ static struct parcel *parcel_new(const cJSON *message, struct text sender, struc
         fields.own_type = type;
     }
     if (is_logged) {
-        fields.sender_id = text_in(message, "sender_id");
+        fields.sender_id = text_of(document_string_or(message, "sender_id", nullptr));
         fields.route = route_of(message, sender, queue);
     }
     if (is_command) {
-        fields.key = text_in(message, "key");
+        fields.key = text_of(document_string_or(message, "key", nullptr));
         fields.value = text_of(value);
         fields.stamp = text_of(stamp);
-        fields.message_uuid = text_in(message, "message_uuid");
+        fields.message_uuid = text_of(document_string_or(message, "message_uuid", nullptr));
         fields.seq = cJSON_IsNumber(seq) ? seq->valueint : MESSAGE_NO_SEQ;
     } else if (is_logged) {
         fields.stamp = text_of(json);
@@ -193,10 +189,10 @@ static void address(const char *queue)
 
 static void annotate(cJSON *event)
 {
-    bool is_send = text_is(text_in(event, "event"), "send");
-    bool is_delivery = text_is(text_in(event, "event"), "deliver");
+    bool is_send = document_is(event, "event", "send");
+    bool is_delivery = document_is(event, "event", "deliver");
     bool is_typed =
-        typed != nullptr && text_equal(text_in(event, "message_uuid"), typed->message.message_uuid);
+        typed != nullptr && text_equal(document_text(event, "message_uuid"), typed->message.message_uuid);
     struct message_route route = route_of(event, text_of(own_log.options.node), text_of(next_queue));
 
     if (is_send || is_delivery) {

@@ -25,4 +25,22 @@ static void values_that_cjson_would_change_stay_exact(void **)
     buffer_free(&out);
 }
 
-UNIT_MAIN(cmocka_unit_test(values_that_cjson_would_change_stay_exact))
+static void a_member_of_another_type_or_letter_case_counts_as_missing(void **)
+{
+    cJSON *object = cJSON_Parse("{\"word\":\"b\",\"empty\":\"\",\"count\":-3,\"flag\":true}");
+
+    assert_string_equal(document_string(object, "word"), "b");
+    assert_string_equal(document_string_or(object, "empty", "?"), "");
+    assert_int_equal(document_int(object, "count"), -3);
+    assert_true(document_is(object, "word", "a b"));
+
+    assert_string_equal(document_string(object, "WORD"), "");
+    assert_string_equal(document_string(nullptr, "word"), "");
+    assert_null(document_string_or(object, "count", nullptr));
+    assert_int_equal(document_int(object, "flag"), 0);
+    assert_false(document_is(object, "other", "a b"));
+    cJSON_Delete(object);
+}
+
+UNIT_MAIN(cmocka_unit_test(a_member_of_another_type_or_letter_case_counts_as_missing),
+          cmocka_unit_test(values_that_cjson_would_change_stay_exact))
