@@ -6,4 +6,4 @@ $(short_network): $(call objects,lab/try/short_group/network.c lab/try/harness/c
 	$(call say,LINK,$@)
 	$(Q)ld -r -o $@ $^ && objcopy --strip-debug --wildcard --keep-global-symbol='__ubsan_handle_*' $@
 
-all parts prebuilt tested-programs: $(short_network)
+all parts tested-programs: $(short_network)
