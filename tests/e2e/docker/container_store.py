@@ -91,8 +91,9 @@ class Part:
         )
 
         prefix = self.broker.removesuffix("rabbitmq")
-        brokers = set(re.findall(rf"\b{prefix}\w+", (ROOT / "docs/machines.md").read_text(encoding="utf-8")))
-        check("docs/machines.md names only containers that exist", brokers <= containers, brokers)
+        for name in "docs/machines.md", "docs/shared-computer.md":
+            named = set(re.findall(rf"\b{prefix}\w+", (ROOT / name).read_text(encoding="utf-8")))
+            check(f"{name} names only containers that exist", named <= containers, named)
 
     def check_setup(self):
         for container in self.ours:
@@ -225,16 +226,16 @@ class Part:
         self.sync_metadata()
         self.survives(self.broker, writers, lambda _: time.sleep(1))  # clients ask while the broker is down
 
-    def one_broker_dies(self, queue, writers):
-        """Kills and restarts one of the three brokers of a cluster."""
+    def first_broker_dies(self, queue, writers):
+        """Kills and restarts the broker that the nodes use, with the name that the Compose file suggests."""
 
         def meanwhile(load):
             takes_writes(load)
             self.check_keys("and all nodes apply them", self.nodes, load.acknowledged())
 
         self.check_quorum_queue(queue, 3)
-        victim = next(container for container in self.composition.containers if container != self.broker)
-        self.survives(victim, writers, meanwhile)
+        recipe = (ROOT / self.composition.folder / self.composition.file).read_text(encoding="utf-8")
+        self.survives(re.search(r"docker kill --signal KILL (\w+)", recipe)[1], writers, meanwhile)
 
     # ---- checks after a fault ----
 

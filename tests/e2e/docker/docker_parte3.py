@@ -47,8 +47,8 @@ def with_one_broker(composition):
 
 
 def with_three_brokers(composition):
-    part = Part("parte3", NODES, "kv3_rabbitmq2", composition)
-    part.one_broker_dies("node1_ordered", EVERYWHERE)
+    part = Part("parte3", NODES, "kv3_rabbitmq2", composition)  # this broker stays alive
+    part.first_broker_dies("node1_ordered", EVERYWHERE)
     part.check_verdicts(*GUARANTEES)
     part.check_shutdown()
 

@@ -71,10 +71,10 @@ def with_one_broker(composition):
 
 
 def with_three_brokers(composition):
-    part = Part("parte4", NODES, "kv4_rabbitmq2", composition)
+    part = Part("parte4", NODES, "kv4_rabbitmq2", composition)  # this broker stays alive
     held = part.store("kv4_leader")
     check("docker compose down -v has removed the leader's log", held == {}, held)
-    part.one_broker_dies("follower1_updates", WRITERS)
+    part.first_broker_dies("follower1_updates", WRITERS)
     part.check_verdicts(*GUARANTEES)
     part.check_shutdown()
 
