@@ -105,7 +105,7 @@ FOREIGN_MEMBER = Excuse(
     PAXOS_FAILURES, "A member starts with another cluster's data", "another cluster.*afresh", stale=itself
 )
 FOREIGN_SERVER = Excuse(CHAT, "| A server has another chat's data. |", "another chat.*afresh", stale=itself)
-FOREIGN_VOLUME = Excuse(CHAT, "wait for that volume", "another volume", stale=itself)
+FOREIGN_VOLUME = Excuse(CHAT, "waits for that volume", "another volume", stale=itself)
 
 OLD_PROPOSER = FOREIGN_MEMBER._replace(stale=none, forgets=every)
 
