@@ -66,7 +66,8 @@ def suggestion(output, containing):
 
 
 def pages_work(clone):
-    pages = "".join((ROOT / page).read_text() for page in ("README.md", "docs/first-class.md"))
+    names = "README.md", "docs/first-class.md", "docs/second-class.md"
+    pages = "".join((ROOT / name).read_text() for name in names)
     lines = dict.fromkeys(re.findall(r"^(?:\w+=\S+ )*build/lab (?:run |report |demo p).*", pages, re.M))
     check("the README and the lesson have commands", len(lines) >= 7, lines)
 

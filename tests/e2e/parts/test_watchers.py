@@ -1,10 +1,14 @@
 #!/usr/bin/python3
 """Parts 2 to 4: no other consumer takes the commands in a node's queue."""
 
+import json
+import re
 import sys
+from pathlib import Path
 
 import pika
 
+from ordem import ROOT
 from rabbitmq import shared_broker
 from replica_group import Store, Stranger, message_has
 from tap import main
@@ -49,15 +53,27 @@ def test_a_second_consumer_is_refused_and_a_first_one_makes_the_node_refuse_comm
             assert node.get("x") is None
 
 
-def test_a_watcher_with_a_queue_of_its_own_gets_a_copy_of_each_command():
+def test_the_watcher_of_the_page_gets_a_copy_of_each_command():
+    page = Path(ROOT, "parte2-multipub/README.md").read_text(encoding="utf-8")
+    setup, loop = re.search(r"```python\n(import pika\n.*?)(for .*?)```", page, re.S).groups()
     with Store("parte2", shared_broker()) as store:
-        node, watcher = store.start("node1"), Stranger(store.broker)
-        queue = watcher.channel.queue_declare("", exclusive=True).method.queue
-        watcher.channel.queue_bind(queue, store.name("kv_commands"))
+        node = store.start("node1")
+        setup = re.sub(r'amqp://[^"]+', store.broker.url, setup)
+        names = {}
+        exec(setup.replace("kv_commands", store.name("kv_commands")), names)
+
+        values = []
+
+        def collect(body):
+            values.append(json.loads(body)["value"])
+            if len(values) == 4:
+                names["channel"].cancel()  # ends the page's loop
+
         for value in range(4):
             assert node.set("x", value, wait=True)["status"] == "ok"
-            assert watcher.take(queue)["value"] == value
-        watcher.close()
+        exec(loop, names | {"print": collect})
+        names["channel"].connection.close()
+    assert values == [0, 1, 2, 3]
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Types the recipe of docs/machines.md for a second chat.
+"""Types the recipe of docs/shared-computer.md for a second chat.
 
 The recipe runs in a network namespace, so it keeps the ports of the page."""
 
@@ -14,8 +14,8 @@ from tap import main
 
 
 def recipe_of(heading):
-    page = Path(ROOT, "docs/machines.md").read_text(encoding="utf-8")
-    return re.search(rf"### {heading}\n.*?```sh\n(.*?)```", page, re.S)[1]
+    page = Path(ROOT, "docs/shared-computer.md").read_text(encoding="utf-8")
+    return re.search(rf"## {heading}\n.*?```sh\n(.*?)```", page, re.S)[1]
 
 
 def start_group(machine, recipe):
