@@ -144,7 +144,7 @@ build/fuzz/obj/%.o: %.c | ready
 		$(clang) $(ALL_CPPFLAGS) $(fuzz_flags) -fsanitize=fuzzer-no-link,address,undefined -MMD -MP -c -o $@ $<
 
 $(foreach source,$(fuzzer_sources),$(eval build/fuzz/$(basename $(notdir $(source))): build/fuzz/obj/$(source:.c=.o)))
-build/fuzz/fuzz_short_command: build/fuzz/obj/common/short/command.o
+build/fuzz/fuzz_short_command: build/fuzz/obj/common/short/command.o build/fuzz/obj/common/short/node.o
 $(fuzzers): build/fuzz/libfuzzed.a $(llhttp_objects)
 	$(call say,FUZZ,$@)
 	$(Q)$(clang) $(fuzz_flags) -fsanitize=fuzzer,address,undefined -o $@ $(filter %.o,$^) \

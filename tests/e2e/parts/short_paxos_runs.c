@@ -53,6 +53,22 @@ static int draw(int limit)
     return rand_r(&random_state) % limit;
 }
 
+/* ---- what common/short/command.c calls ---- */
+
+void die(const char *what, const char *why)
+{
+    fprintf(stderr, "seed %u: %s: %s\n", seed, what, why);
+    _exit(1);
+}
+
+void *allocate(size_t size)
+{
+    void *memory = malloc(size);
+
+    require(memory != nullptr, "out of memory");
+    return memory;
+}
+
 /* ---- what paxos/short/short.c calls ---- */
 
 void node_start(int, char **, const char *const roles[])
