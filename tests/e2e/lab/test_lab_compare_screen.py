@@ -320,7 +320,8 @@ def test_unusable_logs_get_advice():
     put = "a send a1; a deliver a1; b deliver a1"
     for text, advice in (
         ('{"time": "2026-01-01T10:00:00Z", "node": "a", "op": "apply"}\n', "--lines"),
-        (log(put).replace("SET", "put"), "one of the types SET, GET, PRINT"),
+        (log(put).replace("SET", "put"), "log it as the field stored of each delivery, or log the type SET"),
+        (log(put).replace("SET", "put").replace('"key"', '"name"'), "one of the types SET, GET, PRINT"),
         (log(sequencer, None), 'log that as "role"'),
     ):
         out = lab("compare", "-", input=text.encode())[1]
