@@ -3,6 +3,9 @@
 #include "lab/base/diagram/diagram.h"
 #include "lab/judge/html/page_policy.h"
 
+/* The directives that this page adds to those of page_policy_add. */
+#define LIVE_POLICY "base-uri 'none'; img-src data:; connect-src 'self'"
+
 extern const char live_page_html[], live_page_style[], live_page_script[]; /* page/page.S */
 
 struct frame *recording_add(struct recording *recording)
@@ -89,7 +92,7 @@ void recording_write_page(const struct recording *recording, struct buffer *out)
     buffer_add_string(out, "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
                            "<meta http-equiv=\"Content-Security-Policy\" content=\"");
     page_policy_add(out, buffer_string(&style), live_page_script);
-    buffer_add_string(out, "; base-uri 'none'; img-src data:; connect-src 'self'");
+    buffer_add_string(out, "; " LIVE_POLICY);
     buffer_add_format(out, "\">\n<style>%s</style>\n%s", buffer_string(&style), live_page_html);
     buffer_free(&style);
     if (recording != nullptr) {
