@@ -145,15 +145,15 @@ def test_the_settings_for_editors_find_the_headers_of_a_students_files():
 
 
 def test_clangd_marks_no_error_in_a_program_that_compiles():
-    if shutil.which("clangd") is None:
-        raise Skip("clangd is not installed")
+    if shutil.which("clangd-22") is None:
+        raise Skip("clangd-22 is not installed")
     with copied_repository() as folder:
         Path(folder, "compile_commands.json").unlink(missing_ok=True)
         unbraced = write_with(
             folder, "parte1-multicast/short/short.c", "submit", "if (command == NULL) return;"
         )
         for name in unbraced, "common/net/http/http_server.c":
-            status, output = type_in(folder, f"clangd --check={name} --check-lines=1")
+            status, output = type_in(folder, f"clangd-22 --check={name} --check-lines=1")
             assert status == 0, output
 
 
