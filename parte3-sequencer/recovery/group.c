@@ -6,14 +6,18 @@
  *
  * A sequencer that has learned the last number n from the nodes continues with the id g + n, where g is
  * theirs. A node that returns late can thus tell whether the new numbering has reused any of its numbers. */
+#include "group.h"
+
 #include "../node.h"
 
-/* True if the numbering `group`, which has reached `seq`, continues after all commands of this node. */
-static bool continues_own(const struct node *node, int64_t group, int64_t seq)
-{
-    int64_t last_common_seq = group - node->replica.links.recovery.group;
+#include <stdlib.h>
 
-    return node->seen_seq <= last_common_seq && last_common_seq <= seq;
+/* Either id may be the later one: the sequencer with the id g may take over again from a spare with g + n. */
+bool group_continues(int64_t group, int64_t seq, int64_t own_group, int64_t own_seq)
+{
+    int64_t last_common_seq = llabs(group - own_group);
+
+    return own_seq <= last_common_seq && last_common_seq <= seq;
 }
 
 /* Joins the sequencer's group, unless this node would then have other commands under the same numbers. */
@@ -24,7 +28,7 @@ static bool follow_sequencer(struct node *node, int64_t group, int64_t seq)
     if (group == 0 || group == *own) { /* a short sequencer has no id, nor has one that numbered nothing */
         return true;
     }
-    if (*own == 0 || node->seen_seq == 0 || continues_own(node, group, seq)) {
+    if (*own == 0 || node->seen_seq == 0 || group_continues(group, seq, *own, node->seen_seq)) {
         *own = group;
     }
     return *own == group;

@@ -220,6 +220,21 @@ def test_a_node_gets_the_writes_from_before_and_after_the_loss_of_the_history():
         assert node.store() == {"before": 1, "after": 1}
 
 
+def restart_until_it_announces_a_new_id(store, sequencer):
+    """It announces the nodes' id while it waits for their reports."""
+    with contextlib.closing(Stranger(store.broker)) as stranger:
+        queue = stranger.channel.queue_declare("", exclusive=True).method.queue
+        stranger.channel.queue_bind(queue, store.name("kv3_control"))
+        sequencer.restart()
+        groups = set()
+
+        def has_a_new_id():
+            groups.add(stranger.take(queue).get("group"))
+            return len(groups - {None}) == 2
+
+        wait_until(has_a_new_id, sequencer.screen)
+
+
 def assert_exits_as_of_an_earlier_run(member):
     assert member.process.wait(LIMIT) == 1
     assert "has commands of an earlier run" in member.events("stop")[-1]["message"]
@@ -284,6 +299,26 @@ def test_a_forgotten_sequencer_exits():
         sequencer.stop()
         relay.restore()
         assert_exits_as_of_an_earlier_run(forgotten)
+
+
+def test_a_sequencer_takes_over_again_after_a_spare_has_continued_its_numbering():
+    for writes_at_the_spare in {}, {"b": 1}:
+        with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
+            store.start("first", "sequencer", AMQP_URL=relay.url)
+            node = store.start("node1")
+            for _ in range(2):  # the sequencer has the first command's confirm by then
+                node.set("a", 1, wait=True)
+            relay.cut()
+            spare = store.start("spare", "sequencer")
+            lose_the_history(store, spare)
+            restart_until_it_announces_a_new_id(store, spare)
+            for key, value in writes_at_the_spare.items():
+                node.set(key, value, wait=True)
+            spare.stop()
+
+            relay.restore()
+            assert node.set("c", 1, wait=True)["seq"] == 3 + len(writes_at_the_spare)
+            assert node.store() == {"a": 1, "c": 1} | writes_at_the_spare
 
 
 def test_reads_do_not_push_out_the_id_of_a_write():
