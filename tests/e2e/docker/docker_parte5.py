@@ -111,11 +111,11 @@ class Person(Terminal):
 # ---- the failover tests ----
 
 
-def check_setup(composition, ports):
+def check_setup(composition):
     for container in ("chat_broker", "chat_proxy", "chat_server1", "chat_client", BOTS[0]):
         composition.runs_unprivileged(container, "parte5")
-    silent = [port for port in ports if not speaks_zmtp(port)]
-    check(f"ports {', '.join(map(str, ports))} are published on this machine", not silent, silent)
+    silent = [port for port in (5555, 5558) if not speaks_zmtp(port)]
+    check("the ports for clients are published on this machine", not silent, silent)
 
     check("one server leads", eventually(leader), [log_of(container)[-500:] for container in SERVERS])
 
@@ -264,7 +264,7 @@ def servers_are_equal():
 
 
 def replicated(composition):
-    check_setup(composition, [5555, *range(5557, 5563)])
+    check_setup(composition)
     with Person(*composition.command("run", "--rm", "client")[1:]) as ana:
         people_talk(ana, log_in)
         bots_go_on(composition, "from the start")
@@ -358,7 +358,7 @@ def down_with_an_open_client(composition):
 
 
 def shared(composition):
-    check_setup(composition, [5555, 5557, 5558])
+    check_setup(composition)
     with Person(*composition.command("run", "--rm", "client")[1:]) as ana:
         people_talk(ana, register)
         bots_go_on(composition, "from the start")

@@ -14,7 +14,6 @@ from tap import main
 PATTERNS = ["docker-compose.yml", "*/docker-compose*.yml", "*/*/docker-compose*.yml"]
 FILES = [path for pattern in PATTERNS for path in Path(ROOT).glob(pattern) if path.parent.name != "build"]
 RABBITMQ = {5672, 15672}
-BETWEEN_CHAT_SERVERS = {5557, 5559, 5560, 5561, 5562}
 
 
 @functools.cache
@@ -40,17 +39,17 @@ def test_each_file_publishes_only_on_loopback():
         assert {address for address, _, _ in ports_of(file)} <= {"127.0.0.1"}, file
 
 
-def test_bind_host_opens_all_ports_but_those_of_rabbitmq_and_between_the_chats_servers():
+def test_bind_host_opens_all_ports_but_those_of_rabbitmq():
     for file in FILES:
         for address, _, target in ports_of(file, BIND_HOST="0.0.0.0"):
-            stays_closed = target in RABBITMQ | BETWEEN_CHAT_SERVERS
-            assert address == ("127.0.0.1" if stays_closed else "0.0.0.0"), (file, target)
+            assert address == ("127.0.0.1" if target in RABBITMQ else "0.0.0.0"), (file, target)
 
 
-def test_no_file_publishes_the_brokers_port_for_servers():
-    """Any program that connects to it gets the requests of clients, with their passwords."""
-    for file in FILES:
-        assert 5556 not in {target for _, _, target in ports_of(file, ACCOUNTS="passwords")}, file
+def test_the_chat_publishes_only_the_ports_for_clients():
+    """At the others, any program can pose as a server, and get passwords and private messages."""
+    for name in "docker-compose.yml", "docker-compose.ha.yml":
+        targets = {target for _, _, target in ports_of(Path(ROOT, "parte5-chat", name), ACCOUNTS="passwords")}
+        assert targets - {8800} == {5555, 5558}, name  # `up` omits the lab
 
 
 def test_no_two_parts_publish_the_same_port():
