@@ -29,6 +29,8 @@ static const char *const causes[] = {
        "data of all members to start afresh"),
     N_("the acceptors have no data, but other members know of decisions: restore the acceptors' "
        "folders, or delete all members' data"),
+    N_("a learner has applied another value in this instance, so the command may have no effect: does an "
+       "acceptor run on an old copy of its folder?"),
     N_("%s leads: see Location"),
     N_("the store is too large for PRINT, which shows at most %s MiB: read single keys with GET"),
     N_("%s is %s, %zu bytes long: it must have 1 to %zu bytes"),

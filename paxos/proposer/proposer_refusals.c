@@ -307,16 +307,17 @@ static void redirect(struct proposer_process *proposer, struct process_request *
     proposer->stats.redirected++;
 }
 
+/* An earlier attempt may have proposed the same command, so these sentences speak only of this one. */
 void refusal_send(struct proposer_process *proposer, struct http_exchange *exchange)
 {
     http_add_header(exchange, "Retry-After", text_of("1"));
     if (obstacle_is_stranded(proposer)) {
-        obstacle_fail(proposer, exchange, HTTP_UNAVAILABLE, "the command was not proposed");
+        obstacle_fail(proposer, exchange, HTTP_UNAVAILABLE, "this attempt had no effect");
     } else if (proposer->rule.phase == PROPOSER_LEADS) {
-        http_fail(exchange, HTTP_UNAVAILABLE, "the queue is full: the command was not proposed; try again");
+        http_fail(exchange, HTTP_UNAVAILABLE, "the queue is full: this attempt had no effect; try again");
     } else {
         obstacle_fail(proposer, exchange, HTTP_UNAVAILABLE,
-                      "no leader is known: the command was not proposed; try again");
+                      "no leader is known: this attempt had no effect; try again");
     }
     proposer->stats.refused++;
 }

@@ -503,6 +503,20 @@ def test_the_client_reports_errors_in_portuguese():
     assert "não foi executado" in reply["error"], reply
 
 
+def test_the_prompt_translates_the_refusal_of_an_instance_that_was_decided_twice():
+    refusal = (
+        "a learner has applied another value in this instance, so the command may have no effect: does an "
+        "acceptor run on an old copy of its folder?"
+    )
+    with FakeProposer((504, {"error": refusal})) as proposer:
+        command = [program("paxos"), "client", "--target", proposer.address, "--timeout", "2"]
+        settings = {"TERM": "xterm", "LANG": "pt_BR.UTF-8", "LC_ALL": "pt_BR.UTF-8"}
+        with PseudoTerminal(command, os.environ | settings) as terminal:
+            terminal.read(b"HELP")
+            terminal.type(b"SET x 1\n")
+            terminal.read("cópia antiga".encode())
+
+
 # ---- the service ----
 
 

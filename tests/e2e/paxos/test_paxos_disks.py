@@ -142,7 +142,7 @@ def test_writes_stop_while_no_learner_can_catch_up():
 
         def is_refused_at_the_prompt():
             (answer,) = type_at_prompt(cluster, "SET y 2\n")
-            return "503: the command was not proposed (the learners" in answer.get("error", "")
+            return "503: this attempt had no effect (the learners" in answer.get("error", "")
 
         wait_until(is_refused_at_the_prompt, "the reason at the prompt, as plain text")
 

@@ -296,7 +296,7 @@ def long_a_failure_is_explained_in_the_readers_language():
         wait_until(lambda: leader_on_page(browser) == [], "the leader steps down")
         fill(browser, resource="x")
         browser.click("#write")
-        assert "proposed" not in answer(browser, "Causa: sem resposta de acceptor-1")
+        assert "attempt" not in answer(browser, "Causa: sem resposta de acceptor-1")
         browser.picture("paxos-cause")
 
         client.kill()

@@ -241,7 +241,7 @@ SLIPS = [
     Slip("parte4 leader", "DATA_DIR"),
     Slip("parte4 leader", "NODE_ID"),
     Slip("paxos acceptor", LOST, "does not vote"),
-    Slip("paxos acceptor", OLD),  # a majority still has each write; test_paxos_disks.py has the other case
+    Slip("paxos acceptor", OLD),  # a majority still has each write; test_paxos_outcomes.c has the other case
     Slip("paxos acceptor", "DATA_DIR", "does not vote"),
     Slip("paxos learner", LOST),
     Slip("paxos learner", OLD),
