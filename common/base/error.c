@@ -26,6 +26,7 @@ static const struct {
     [-ERROR_FULL] = {"full", N_("a limit was reached")},
     [-ERROR_FILE] = {"file", N_("a file could not be read or written")},
     [-ERROR_PROCESS] = {"process", N_("a process could not be started, or failed")},
+    [-ERROR_REUSED_ID] = {"reused_id", N_("a different write has used this id")},
 };
 
 static void set_sentence(struct error *error, enum error_code code, const char *format, va_list arguments)

@@ -24,9 +24,10 @@ enum error_code {
     ERROR_FULL = -12,
     ERROR_FILE = -13,
     ERROR_PROCESS = -14,
+    ERROR_REUSED_ID = -15,
 };
 
-#define ERROR_COUNT (1 - ERROR_PROCESS) /* includes ERROR_NONE */
+#define ERROR_COUNT (1 - ERROR_REUSED_ID) /* includes ERROR_NONE */
 
 struct error {
     enum error_code code;

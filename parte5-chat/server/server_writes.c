@@ -142,7 +142,7 @@ void server_submit_write(struct server *server, const struct client_request *req
     int code = replication_submit(&server->replication, &change, &actions, &error);
     if (code == 0) {
         add_pending(server, request, change.request_id);
-    } else if (code == ERROR_COMMAND) {
+    } else if (code == ERROR_REUSED_ID) {
         server_refuse_reused_id(server, request);
     } else {
         server_refuse(server, request, error.text);
