@@ -4,7 +4,7 @@
  *     channels.json      {"type":"channel","target":"geral","seq":3,…}
  *     publications.json
  *     messages.json
- *     epoch.json         {"epoch":65}                                         replaced as a whole
+ *     epoch.json         {"epoch":65,"server":"server2","servers":"…"}        replaced as a whole
  *     idle.json          {"type":"reign","body":"server2","seq":9,…}          the same; it may be missing
  *
  * A change is appended to the file of its type. All changes of one turn of the loop are flushed together
@@ -57,6 +57,7 @@ struct chat_store {
     int64_t flushed;                        /* seq of the last change on disk */
     int64_t promised;                       /* the epoch on disk */
     int64_t promise;                        /* the epoch for the next commit */
+    struct buffer server, servers;          /* its NODE_ID, and the names in its SERVERS; or empty */
     struct change *idle_set;                /* that on disk (replication_idle.c); a reference, or nullptr */
     struct change *next_idle_set;           /* that for the next commit; the same */
 };
@@ -65,6 +66,9 @@ struct chat_store {
  * the damaged file and line. */
 int store_open(struct chat_store *store, const char *folder, const char *const names[STORE_FILES],
                struct log *log, struct chat *chat, struct error *error);
+
+/* Records whose promises these are. A volume has no such names, nor has a folder of version 2.0.0. */
+void store_claim(struct chat_store *store, const char *server, const char *servers);
 
 /* Queue a change, a promised epoch or an idle set for the next commit. */
 void store_record(struct chat_store *store, const struct change *change);

@@ -169,6 +169,8 @@ static inline bool server_is_peer(const struct server *server, unsigned number)
 #define SERVER_BROKER "127.0.0.1:5556" /* the default of BROKER */
 #define SERVER_PROXY  "127.0.0.1:5557" /* the default of PROXY */
 
+#define SERVER_VOLUME_IDS "data/volume-ids" /* has the default VOLUME_ID_DIR of each volume */
+
 /* ---- server.c ---- */
 
 /* Logs the error, and exits with status 1. */

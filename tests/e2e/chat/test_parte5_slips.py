@@ -5,7 +5,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from chat import Chat
+from chat import Chat, addresses_of
 from chat_steps import create_ana_and_geral, give_up, post, posts_in
 from chat_volume import SharedChat
 from ordem import wait_until
@@ -113,6 +113,38 @@ def test_a_server_without_servers_exits_if_its_chat_has_others():
         chat.servers[1].expect_refusal("has the servers server1,server2,server3")
 
 
+def test_a_server_exits_if_servers_lacks_two_of_its_peers_and_accepts_one_removal_at_a_time():
+    with Chat() as chat, chat.client() as client:
+        post_without_server3(chat, client)
+        chat.launch_server(3, SERVERS=f"server3=127.0.0.1:{chat.ports[2]}")
+        chat.servers[3].expect_refusal("SERVERS lacks more than one of them")
+
+        for count in 2, 1:
+            chat.settings["SERVERS"] = addresses_of(chat.held[:count])
+            for number in range(1, count + 1):
+                chat.start_server(number)
+            post_when_possible(client, f"with {count}")
+            for number in range(1, count + 1):
+                chat.servers[number].kill()
+        assert posts_in(chat.data(1)) == ["at server1 and server2", "with 2", "with 1"]
+
+
+def test_a_server_exits_in_the_folder_of_another_unless_that_lacks_its_epoch():
+    """Otherwise server2 and server3 would be a majority, with two copies of a log that lacks the post."""
+    with Chat() as chat, chat.client() as client:
+        post_without_server3(chat, client)
+        shutil.rmtree(folder_of(chat, 2))
+        shutil.copytree(folder_of(chat, 3), folder_of(chat, 2))
+        chat.launch_server(2)
+        chat.servers[2].expect_refusal("is the folder of server3, but NODE_ID is server2")
+
+        (folder_of(chat, 2) / "epoch.json").unlink()
+        for number in 2, 3, 1:
+            chat.start_server(number)
+        post_when_possible(client, "later")
+        assert posts_in(chat.same_data()) == ["at server1 and server2", "later"]
+
+
 def test_a_single_server_restarts_without_servers():
     with Chat(servers=1) as chat, chat.client() as client:
         create_ana_and_geral(client)
@@ -141,6 +173,15 @@ def test_a_server_on_a_volume_exits_without_accounts_or_without_coordination():
         chat.servers[1].stop()
         chat.start_server(1, ready=False, ACCOUNTS="").expect_refusal(PASSWORDS)
         chat.start_server(1, ready=False, COORDINATION="").expect_refusal("with COORDINATION=lease")
+
+
+def test_a_server_that_has_lost_all_settings_of_its_volume_begins_no_second_chat():
+    lost = {"COORDINATION": "", "DATA_DIR": "", "SERVERS": "", "SERVER_PORT": "0"}
+    with SharedChat(servers=1) as chat:
+        chat.servers[1].stop()
+        chat.start_server(1, ready=False, **lost).expect_refusal("set COORDINATION=lease")
+        chat.start_server(1, **lost | {"COORDINATION": "bully"}).stop()
+        chat.start_server(1, **lost)  # it has a chat of its own now
 
 
 if __name__ == "__main__":
