@@ -7,7 +7,7 @@ from pathlib import Path
 
 from group_folder import NODES, multicast
 from ordem import ROOT, wait_until
-from repository_copy import copied_repository, type_in
+from repository_copy import add_del, copied_repository, type_in
 from running_guide import AGREE, DIFFER, PREFIX, Guide, agree, played, racing
 from tap import main
 
@@ -289,22 +289,8 @@ def test_the_table_of_many_nodes_compares_all_and_cuts_no_step_of_the_race():
 
 # No sanitizer: it builds the ordinary programs.
 def long_the_table_follows_the_traits_of_a_new_command():
-    """The first steps of the recipe for DEL in docs/extending.md."""
-    traits = re.search(r'`(\{"DEL".*?\})`', Path(ROOT, "docs/extending.md").read_text())[1]
-    additions = {
-        "common/message.h": ("    COMMAND_RULE,", "COMMAND_DEL,"),
-        "common/message.c": (
-            "    case COMMAND_GET:",
-            f"case COMMAND_DEL: return (struct command_traits){traits};",
-        ),
-        "common/kv_store.c": ("    case COMMAND_GET:", "case COMMAND_DEL:"),
-    }
     with copied_repository() as folder:
-        for name, (place, addition) in additions.items():
-            path = Path(folder, name)
-            text = path.read_text().replace(place, addition + place, 1)
-            path.unlink()
-            path.write_text(text)
+        add_del(folder)
         status, output = type_in(folder, "make build/group/lab")
         assert status == 0, output
         with played(lab_path=f"{folder}/build/group/lab") as guide:

@@ -5,9 +5,11 @@ Remove a file of the copy before you write it: otherwise the write changes the o
 
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import tempfile
+from pathlib import Path
 
 from ordem import BUILD, LIMIT, ROOT, environment_without
 
@@ -49,3 +51,21 @@ def type_in(folder, line, **environment):
         env=environment_without("MAKE") | environment,
     )
     return done.returncode, done.stdout
+
+
+def add_del(folder):
+    """Takes the first steps of the recipe for DEL in docs/extending.md, in a copy."""
+    traits = re.search(r'`(\{"DEL".*?\})`', Path(ROOT, "docs/extending.md").read_text())[1]
+    additions = {
+        "common/message.h": ("    COMMAND_RULE,", "COMMAND_DEL,"),
+        "common/message.c": (
+            "    case COMMAND_GET:",
+            f"case COMMAND_DEL: return (struct command_traits){traits};",
+        ),
+        "common/kv_store.c": ("    case COMMAND_GET:", "case COMMAND_DEL:"),
+    }
+    for name, (place, addition) in additions.items():
+        path = Path(folder, name)
+        text = path.read_text().replace(place, addition + place, 1)
+        path.unlink()
+        path.write_text(text)
