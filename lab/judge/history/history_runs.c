@@ -181,7 +181,7 @@ static bool may_hold_several(const struct history *history)
 
 static bool is_before(struct line_place one, struct line_place other)
 {
-    return one.source != other.source ? one.source < other.source : one.number < other.number;
+    return one.source != other.source ? one.source < other.source : one.offset < other.offset;
 }
 
 static size_t find_run_at(const struct grouping *grouping, int64_t time_us)
@@ -231,7 +231,7 @@ static void divide_process(const struct grouping *grouping, uint32_t number, str
     const struct history *history = grouping->history;
     const struct process *process = &history->processes[number];
     const struct incarnation *incarnation = process->last_incarnation;
-    struct line_place end = {.source = UINT32_MAX};
+    struct line_place end = {process->last_line.source, .offset = process->last_line.offset + 1};
     struct line_place first = end;
     size_t run = grouping->run_count - 1;
 
@@ -252,7 +252,7 @@ static void divide_process(const struct grouping *grouping, uint32_t number, str
         first = line->place;
         span_include(&spans[first.source * grouping->run_count + run], first);
     }
-    runs[run].processes[number] = (struct process_part){.end = end};
+    runs[run].processes[number] = (struct process_part){process->first_line, end};
 }
 
 /* True if the events of several runs alternate in the file, or if the file has no event. */
@@ -270,7 +270,7 @@ static bool is_mixed(const struct span *spans, size_t count)
 }
 
 /* Cuts the file in front of each later run's first event. In a mixed file, a line that cannot be read may
- * belong to any run, so each run gets all of it. */
+ * belong to any run, so each run gets the findings about the whole file. */
 static void divide_file(struct run_lines *runs, size_t count, size_t source, const struct span *spans)
 {
     bool mixed = is_mixed(spans, count);
@@ -349,6 +349,31 @@ void history_find_runs(const struct history *history, size_t sources, struct his
     free(grouping.run_of);
     free(grouping.groups);
     free(grouping.start_us);
+}
+
+struct file_part run_lines_find_stretch(const struct run_lines *run, struct line_place from)
+{
+    struct file_part next = {};
+
+    for (size_t p = 0; p < run->process_names.count; p++) {
+        const struct process_part *own = &run->processes[p];
+        struct file_part stretch = file_part_whole();
+
+        if (own->first.source > from.source || !is_before(from, own->end)) {
+            continue;
+        }
+        if (own->first.source == from.source) {
+            stretch.first = own->first;
+        }
+        if (own->end.source == from.source) {
+            stretch.end = own->end.offset;
+        }
+        bool is_first = file_part_is_empty(next) || stretch.first.offset < next.first.offset;
+        if (is_first && from.offset < stretch.end && !file_part_is_empty(stretch)) {
+            next = stretch;
+        }
+    }
+    return next;
 }
 
 bool run_lines_include(const struct run_lines *run, struct text process, struct line_place place)

@@ -11,8 +11,8 @@
 /* The part of a file that holds the lines of one run. */
 struct file_part {
     struct line_place first;
-    uint64_t end;  /* an offset, or UINT64_MAX */
-    bool is_mixed; /* it also has lines of other runs: see run_lines_include */
+    uint64_t end;  /* its lines begin before this offset; may be UINT64_MAX */
+    bool is_mixed; /* it also has lines of other runs: see run_lines_find_stretch */
 };
 
 static inline struct file_part file_part_whole(void)
@@ -47,7 +47,11 @@ struct history_runs {
  * command, belong to one run. */
 void history_find_runs(const struct history *history, size_t sources, struct history_runs *runs);
 
-/* For a line in a mixed part of a file: returns true if it belongs to the run. */
+/* For a mixed file: returns the first stretch of lines in which a process of the run has logged, and that
+ * ends after the offset of `from`. It is empty if none is left. Stretches may overlap. */
+struct file_part run_lines_find_stretch(const struct run_lines *run, struct line_place from);
+
+/* For a line in such a stretch: returns true if it belongs to the run. */
 bool run_lines_include(const struct run_lines *run, struct text process, struct line_place place);
 
 void history_runs_free(struct history_runs *runs);

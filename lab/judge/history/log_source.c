@@ -257,11 +257,21 @@ const char *log_sources_name(const struct log_sources *sources, uint32_t source)
     return name[0] != '\0' ? name : path;
 }
 
+void file_findings_free(struct file_findings *findings)
+{
+    names_free(&findings->recording);
+    names_free(&findings->delivering);
+    names_free(&findings->containers);
+    names_free(&findings->nodes);
+    *findings = (struct file_findings){};
+}
+
 void log_sources_free(struct log_sources *sources)
 {
     screen_lines_free(&sources->dialect.screen);
     short_ids_free(&sources->short_ids);
     for (size_t i = 0; i < sources->count; i++) {
+        file_findings_free(&sources->items[i].findings);
         free(sources->items[i].path);
         close(sources->items[i].descriptor);
     }

@@ -10,6 +10,25 @@
 
 #define LOG_LINE_MAX (16 * 1024 * 1024) /* bytes */
 
+/* What a pass has found in a file, apart from the content of its records. Initialise with zeros. */
+struct file_findings {
+    uint64_t damaged;
+    uint32_t first_damaged; /* line number */
+
+    /* Why a line is no record, for the message to the user; or nullptr. It is the reason of the first damaged
+     * line, or, until one is found, of the first line of another program. */
+    const char *flaw;
+    uint32_t flawed_line;
+    bool flaw_damages;      /* `flaw` is that of a damaged line */
+    struct line_place tear; /* of a last line that a kill may have truncated; its number is 0 for none */
+
+    bool has_records, has_deliveries;
+    struct names delivering, recording; /* the containers with deliveries, and those with other records */
+    struct names containers, nodes;     /* the possible authors of the lines that are not records */
+};
+
+void file_findings_free(struct file_findings *findings);
+
 struct log_source {
     char *path; /* printable; "-" for standard input; owned */
     int descriptor;
@@ -19,7 +38,8 @@ struct log_source {
     char node[64];    /* the node of its first record; may be empty */
     int64_t first_us; /* the time of its first record */
     bool has_several_nodes;
-    unsigned argument; /* which call of log_sources_add has added it, from 1 */
+    unsigned argument;             /* which call of log_sources_add has added it, from 1 */
+    struct file_findings findings; /* of the last pass over all lines */
 };
 
 /* Initialise with zeros. */

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #define BLOCK         (1024 * 1024) /* bytes read at a time */
+#define LINE_REST     4096          /* the same, to complete the last line of a part */
 #define BEGINNING_MAX (64 * 1024)   /* bytes that are searched for the first record */
 #define AUTHORS_MAX   4096          /* in one file */
 #define AUTHOR_MAX    200           /* bytes of a name */
@@ -29,24 +30,16 @@ struct file_scan {
     struct log_line_reader reader;
     const char *name;
     struct line_place place; /* `number` is that of the last line read, `offset` that of the next */
-    uint64_t damaged;
-    uint32_t first_damaged; /* line number */
-    /* Why a line is no record, for the message to the user; or nullptr. It is the reason of the first damaged
-     * line, or, until one is found, of the first line of another program. */
-    const char *flaw;
-    uint32_t flawed_line;
-    bool flaw_damages;       /* `flaw` is that of a damaged line */
+    struct file_findings found;
     int64_t last_us;         /* the time of the last record; 0 before the first */
     uint64_t later, earlier; /* records that are later, or earlier, than the one before */
     bool torn;               /* the previous line is truncated, which is normal before a restart */
-    bool has_records, has_deliveries;
-    struct names containers, nodes; /* the possible authors of the lines that are not records */
 };
 
 static void count_damaged(struct file_scan *scan)
 {
-    if (scan->damaged++ == 0) {
-        scan->first_damaged = scan->place.number;
+    if (scan->found.damaged++ == 0) {
+        scan->found.first_damaged = scan->place.number;
     }
 }
 
@@ -65,15 +58,13 @@ static void note_author(struct file_scan *scan, struct text line, const struct l
     struct text container = log_line_find_container(&scan->reader, line);
 
     if (record != nullptr) {
-        scan->has_deliveries |= delivers;
+        scan->found.has_deliveries |= delivers;
         if (container.length > 0) {
-            struct origin *origin = history_add_origin(scan->history, container, ORIGIN_PROCESS);
-            scan->history->has_containers = origin->has_records = true;
-            origin->has_deliveries |= delivers;
+            names_number(delivers ? &scan->found.delivering : &scan->found.recording, container);
         }
         return;
     }
-    struct names *authors = container.length > 0 ? &scan->containers : &scan->nodes;
+    struct names *authors = container.length > 0 ? &scan->found.containers : &scan->found.nodes;
     struct text name = container.length > 0 ? container : log_line_find_node(&scan->reader, line);
     bool is_name =
         name.length > 0 && name.length <= AUTHOR_MAX && text_is_utf8(name) && !text_has_control(name);
@@ -95,7 +86,7 @@ static void add_record(struct file_scan *scan, struct log_record *record)
     scan->later += scan->last_us != 0 && record->wall_us > scan->last_us;
     scan->earlier += record->wall_us < scan->last_us;
     scan->last_us = record->wall_us;
-    scan->has_records = true;
+    scan->found.has_records = true;
     if (!scan->source->has_several_nodes) {
         scan->source->has_several_nodes = !text_is(record->node, scan->source->node);
     }
@@ -124,17 +115,17 @@ static void scan_line(struct file_scan *scan, struct text line)
     scan->place.number++;
     if (kind == LOG_LINE_RECORD) {
         add_record(scan, &record);
-    } else if (scan->flaw == nullptr || (scan->torn && !scan->flaw_damages)) {
-        scan->flaw = scan->reader.flaw;
+    } else if (scan->found.flaw == nullptr || (scan->torn && !scan->found.flaw_damages)) {
+        scan->found.flaw = scan->reader.flaw;
         if (is_in_utf16(line)) {
-            scan->flaw =
+            scan->found.flaw =
                 N_("is in UTF-16, as PowerShell's >> writes it, but the file does not begin with the "
                    "mark of that encoding: save each part in a file of its own, as UTF-8");
         } else if (scan->torn && !text_is_utf8(line)) {
-            scan->flaw = N_("is not UTF-8: save the file in that encoding");
+            scan->found.flaw = N_("is not UTF-8: save the file in that encoding");
         }
-        scan->flawed_line = scan->place.number;
-        scan->flaw_damages = scan->torn;
+        scan->found.flawed_line = scan->place.number;
+        scan->found.flaw_damages = scan->torn;
     }
     if (kind != LOG_LINE_DAMAGED) {
         note_author(scan, line, kind == LOG_LINE_RECORD ? &record : nullptr);
@@ -148,9 +139,7 @@ static void scan_last_line(struct file_scan *scan, struct text line)
     scan_line(scan, line);
     if (scan->torn && scan->reader.flaw == nullptr) {
         scan->torn = false;
-        struct history *history = scan->history;
-        *memory_add(history->tears, history->tear_count, history->tear_capacity) =
-            (struct tear){names_number(&history->texts, text_of(scan->name)), scan->place};
+        scan->found.tear = scan->place;
     }
 }
 
@@ -160,17 +149,25 @@ static bool is_reversed(const struct file_scan *scan)
     return scan->earlier > 3 + 9 * scan->later;
 }
 
-/* Reads from `scan->place` to the offset `end`, or to the end of the file. */
-static int scan_source(struct file_scan *scan, uint64_t end, struct error *error)
+static bool wants_line(const struct file_scan *scan, struct file_part part)
+{
+    return scan->reader.pattern_error == 0 && scan->place.offset < part.end;
+}
+
+/* Reads the lines of the part that lie after `scan->place`. */
+static int scan_part(struct file_scan *scan, struct file_part part, struct error *error)
 {
     const struct log_source *source = scan->source;
     struct buffer pending = {};
-    uint64_t offset = scan->place.offset;
     ssize_t length = 0;
 
-    while (scan->reader.pattern_error == 0) {
-        length = pread(source->descriptor, buffer_reserve(&pending, BLOCK), MIN(end - offset, BLOCK),
-                       (off_t)offset);
+    if (part.first.offset > scan->place.offset) {
+        scan->place.number = part.first.number - 1;
+        scan->place.offset = part.first.offset;
+    }
+    for (uint64_t offset = scan->place.offset; wants_line(scan, part);) {
+        size_t wanted = offset < part.end ? MIN(part.end - offset, BLOCK) : LINE_REST;
+        length = pread(source->descriptor, buffer_reserve(&pending, wanted), wanted, (off_t)offset);
         if (length < 0 && errno == EINTR) {
             continue;
         }
@@ -180,12 +177,12 @@ static int scan_source(struct file_scan *scan, uint64_t end, struct error *error
         offset += (uint64_t)length;
         pending.length += (size_t)length;
         struct text rest = buffer_text(&pending);
-        for (struct text line; scan->reader.pattern_error == 0 && log_take_line(&rest, &line);) {
+        for (struct text line; wants_line(scan, part) && log_take_line(&rest, &line);) {
             scan_line(scan, line);
         }
         pending.length = rest.length;
         memmove(pending.bytes, rest.bytes, rest.length);
-        if (pending.length > LOG_LINE_MAX) {
+        if (pending.length > LOG_LINE_MAX && wants_line(scan, part)) {
             buffer_free(&pending);
             return error_set(error, ERROR_FILE,
                              "%s: line %" PRIu32 " is longer than %d MiB, which is the limit", source->path,
@@ -205,10 +202,36 @@ static int scan_source(struct file_scan *scan, uint64_t end, struct error *error
     if (length < 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%s", source->path);
     }
-    if (is_reversed(scan)) {
+    return 0;
+}
+
+/* Reads only where the run has logged. Otherwise each run would cost as much as the whole file. */
+static int scan_mixed_file(struct file_scan *scan, struct error *error)
+{
+    struct line_place from = scan->place;
+
+    for (;;) {
+        struct file_part stretch = run_lines_find_stretch(scan->only, from);
+        if (file_part_is_empty(stretch)) {
+            return 0;
+        }
+        if (scan_part(scan, stretch, error) != 0) {
+            return error->code;
+        }
+        from.offset = stretch.end;
+    }
+}
+
+static int scan_file(struct file_scan *scan, struct file_part part, struct error *error)
+{
+    if (part.is_mixed) {
+        return scan_mixed_file(scan, error);
+    }
+    int code = scan_part(scan, part, error);
+    if (code == 0 && is_reversed(scan)) {
         return error_set(error, ERROR_FILE, "%s has its newest lines first: reverse it with tac", scan->name);
     }
-    return 0;
+    return code;
 }
 
 /* The short chat prints "clock 89    deliver  #1 [geral] ana: …". */
@@ -252,41 +275,57 @@ static void explain_foreign(const struct file_scan *scan)
 }
 
 /* Reports the problems of one file. `empty` is true if the file must be a log, but has no record. */
-static void report_problems(const struct file_scan *scan, bool empty)
+static void report_problems(const struct file_scan *scan, const struct file_findings *found, bool empty)
 {
     struct history *history = scan->history;
 
-    if (scan->damaged > 0) {
+    if (found->tear.number > 0) {
+        *memory_add(history->tears, history->tear_count, history->tear_capacity) =
+            (struct tear){names_number(&history->texts, text_of(scan->name)), found->tear};
+    }
+    if (found->damaged > 0) {
         history_distrust_source(history, scan->place.source);
         history_add_problem(history, HISTORY_NONE, true,
                             ngettext("%s: %" PRIu64 " damaged or truncated line, line %" PRIu32,
                                      "%s: %" PRIu64 " damaged or truncated lines, the first is line %" PRIu32,
-                                     scan->damaged),
-                            scan->name, scan->damaged, scan->first_damaged);
+                                     found->damaged),
+                            scan->name, found->damaged, found->first_damaged);
     }
-    if (scan->flaw != nullptr && (scan->damaged > 0 || (empty && scan->reader.patterns == nullptr))) {
+    if (found->flaw != nullptr && (found->damaged > 0 || (empty && scan->reader.patterns == nullptr))) {
         history_add_problem(history, HISTORY_NONE, true, "%s: line %" PRIu32 " %s", scan->name,
-                            scan->flawed_line, _(scan->flaw));
-    } else if (empty && scan->damaged == 0) {
+                            found->flawed_line, _(found->flaw));
+    } else if (empty && found->damaged == 0) {
         explain_foreign(scan);
     }
 }
 
-/* Adds the file to the origins. If it has records, it may be a merged log, so its authors are added too. */
-static void add_origins(const struct file_scan *scan)
+static void add_containers(struct history *history, const struct names *containers, bool deliver)
 {
-    bool has_records = scan->has_records;
+    for (uint32_t i = 0; i < containers->count; i++) {
+        struct origin *origin = history_add_origin(history, names_text(containers, i), ORIGIN_PROCESS);
+        history->has_containers = origin->has_records = true;
+        origin->has_deliveries |= deliver;
+    }
+}
+
+/* Adds the file to the origins. If it has records, it may be a merged log, so its authors are added too. */
+static void add_origins(const struct file_scan *scan, const struct file_findings *found)
+{
+    add_containers(scan->history, &found->recording, false);
+    add_containers(scan->history, &found->delivering, true);
+
+    bool has_records = found->has_records;
     struct origin *file = history_add_origin(scan->history, text_of(scan->name), ORIGIN_FILE);
     enum origin_kind kind =
         name_place_is_marked(&scan->reader.dialect.node_place) ? ORIGIN_PROCESS : ORIGIN_WORD;
 
     file->has_records |= has_records;
-    file->has_deliveries |= scan->has_deliveries;
-    for (uint32_t i = 0; has_records && i < scan->containers.count; i++) {
-        history_add_origin(scan->history, names_text(&scan->containers, i), ORIGIN_PROCESS);
+    file->has_deliveries |= found->has_deliveries;
+    for (uint32_t i = 0; has_records && i < found->containers.count; i++) {
+        history_add_origin(scan->history, names_text(&found->containers, i), ORIGIN_PROCESS);
     }
-    for (uint32_t i = 0; has_records && i < scan->nodes.count; i++) {
-        history_add_origin(scan->history, names_text(&scan->nodes, i), kind);
+    for (uint32_t i = 0; has_records && i < found->nodes.count; i++) {
+        history_add_origin(scan->history, names_text(&found->nodes, i), kind);
     }
 }
 
@@ -366,19 +405,24 @@ int log_sources_read_run(struct log_sources *sources, const struct run_lines *ru
                                   .only = part.is_mixed ? run : nullptr,
                                   .reader = scan.reader,
                                   .name = log_sources_name(sources, i),
-                                  .place = {i, part.first.number - 1, part.first.offset}};
+                                  .place = {.source = i}};
         struct text file = text_of(basename(scan.source->path));
         text_copy(scan.reader.file, sizeof scan.reader.file, text_take(&file, '.'));
-        code = scan_source(&scan, part.end, error);
+        code = scan_file(&scan, part, error);
         if (code == 0) {
-            bool is_of_other_role = scan.flaw == nullptr && history_names_other_role(text_of(scan.name));
+            const struct file_findings *found = part.is_mixed ? &scan.source->findings : &scan.found;
+            bool is_of_other_role = found->flaw == nullptr && history_names_other_role(text_of(scan.name));
             bool is_last_chance = history->lines == 0 && i + 1 == sources->count;
             bool needed = is_last_chance || !(scan.source->optional || is_of_other_role);
-            report_problems(&scan, needed && !scan.has_records);
-            add_origins(&scan);
+            report_problems(&scan, found, needed && !found->has_records);
+            add_origins(&scan, found);
         }
-        names_free(&scan.containers);
-        names_free(&scan.nodes);
+        if (run == nullptr) {
+            file_findings_free(&scan.source->findings);
+            scan.source->findings = scan.found;
+        } else {
+            file_findings_free(&scan.found);
+        }
     }
     sources->dialect = scan.reader.dialect;
     scan.reader.dialect = (struct log_dialect){};
