@@ -124,14 +124,11 @@ static bool has_short_id(struct text text)
 bool screen_line_is_garbled(struct text line)
 {
     struct text rest = line;
-
-    if (!text_contains(line, text_of("deliver")) || text_contains(line, text_of("[node="))) {
-        return false;
-    }
     struct text unquoted = text_take(&rest, '"');
     struct text command = after_shape(after_shape(text_take(&unquoted, '{'), TIME_SHAPE), "deliver");
     bool has_command = text_contains(command, text_of("SET")) || after_shape(command, "#0").length > 0;
-    return has_command && has_short_id(line);
+
+    return has_command && has_short_id(line) && !text_contains(line, text_of("[node="));
 }
 
 /* ---- converting it to JSON ---- */
@@ -321,13 +318,12 @@ static bool has_typed_set(struct text prefix)
     return false;
 }
 
-/* A short program prints its line behind the command that its user is still typing. True if the record
- * continues the screen of the node that printed the previous line. */
-static bool interrupts_typing(const struct screen_lines *screen, const struct screen_node *node,
-                              const struct log_record *record)
+/* A short program prints its line behind the command that its user is still typing. True if the record is
+ * later than the node's previous line. A line that the user has pasted from the screen is not. */
+static bool interrupts_typing(const struct screen_node *node, const struct log_record *record)
 {
-    return node != nullptr && node == &screen->nodes[screen->last_node] &&
-           !has_shape(record->ts, DATE_SHAPE) && record->wall_us >= node->of_day_us;
+    return node != nullptr && node->has_day && !has_shape(record->ts, DATE_SHAPE) &&
+           record->wall_us > node->of_day_us;
 }
 
 /* ---- the line ---- */
@@ -397,7 +393,7 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
     }
     bool is_behind_set = has_typed_set(prefix);
     bool may_be_value =
-        is_behind_set ? !(is_valid && interrupts_typing(screen, node, record)) : has_open_quote(prefix);
+        is_behind_set ? !(is_valid && interrupts_typing(node, record)) : has_open_quote(prefix);
     if (may_be_value) {
         reader->flaw = N_("may be a log line, or a value that a user typed: delete what is in front of its "
                           "time, or else the whole line");
@@ -410,7 +406,6 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
         *node = (struct screen_node){};
         text_copy(node->name, sizeof node->name, name);
     }
-    screen->last_node = (size_t)(node - screen->nodes);
     node->prefix_length = prefix.length;
     note_value(screen, record->value);
     restore_date(screen, node, record);

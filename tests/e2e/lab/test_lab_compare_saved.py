@@ -124,9 +124,15 @@ def test_a_line_behind_a_typed_command_counts_only_if_it_continues_that_screen()
         assert summary(saved(run)) == (0, 3, 6), typed
 
     run = screens()
-    run["node1"].insert(-1, f"node1> SET x {FORGED}")  # no command has this value
-    found = judge(text=saved(run))
-    assert outcomes(found) == {"unknown"} and "a value that a user typed" in found["problems"][1], found
+    run["node3"][-2] = "SET x " + run["node3"][-2]
+    run["node3"].insert(-2, run["node2"].pop())  # `docker compose up` mixes the screens
+    assert summary(saved(run)) == (0, 3, 6)
+
+    for node, value in ("node1", FORGED), ("node3", screen_of("node3")[-2]):
+        run = screens()
+        run[node].insert(-1, f"SET x {value}")  # the node has refused it, so no command has this value
+        found = judge(text=saved(run))
+        assert outcomes(found) == {"unknown"} and "a value that a user typed" in found["problems"][1], found
 
 
 # ---- encodings, and cut lines ----
@@ -223,6 +229,36 @@ def test_runs_that_docker_saves_by_container_are_judged_one_by_one():
     unreadable = "node4-1  | 14:12:01.021\tnode4\tdeliver\t#1 SET x=1 node1:12111111\n"
     found = judge(text=unreadable + saved(screens(), screens(12), prefix="{}-1  | "))
     assert [run["outcome"] for run in found["runs"]] == ["unknown", "unknown"], found
+
+
+def bytes_read_by_children() -> int:
+    return int(Path("/proc/self/io").read_text(encoding="ascii").split()[1])
+
+
+def test_more_runs_in_a_file_do_not_make_the_judge_read_it_more_often():
+    chatter = ["a line of the broker " * 50] * 100
+    runs = [screens(minute) | {"rabbitmq": chatter} for minute in range(10, 50)]
+    with scratch_folder() as folder:
+        path = Path(folder, "run.log")
+        path.write_text(saved(*runs, prefix="{}-1  | "), encoding="utf-8")
+        before = bytes_read_by_children()
+        found = judge(str(path))
+        passes = (bytes_read_by_children() - before) / path.stat().st_size
+    assert statuses_of_runs(found) == [("holds", 3)] * len(runs) and passes < 5, (passes, found)
+
+
+def test_a_line_that_a_kill_has_torn_before_a_restart_spoils_no_other_run():
+    killed = screens(12)
+    killed["node1"][-1] = killed["node1"][-2][:-12]
+    found = judge(text=saved(screens(), screens(11), killed, screens(13), prefix="{}-1  | "))
+    assert [run["outcome"] for run in found["runs"]] == ["holds", "holds", "unknown", "holds"], found
+
+
+def test_a_node_that_joins_the_second_run_is_not_missed_in_the_first():
+    second = screens(12)
+    second["node4"] = [line.replace("node3", "node4") for line in second["node3"]]
+    found = judge(text=saved(screens() | {"node4": []}, second, prefix="{}-1  | "))
+    assert statuses_of_runs(found) == [("holds", 3), ("holds", 4)], found
 
 
 def save_files(folder: str, **texts: str) -> list[str]:
