@@ -161,6 +161,17 @@ static const struct submission *find_resembling(const struct matcher *matcher, s
     return nullptr;
 }
 
+/* True for a file such as ana.pdf, if Ana is on the list. */
+static bool is_document_of_student(const struct matcher *matcher, size_t submission)
+{
+    for (size_t r = 0; r < matcher->student_count; r++) {
+        if (sign_at(matcher, r, submission) == SIGN_DOCUMENT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns a submission that fits no student, or nullptr. Whatever its name is, it may be this student's. Only
  * Moodle's numbers show that it is not. */
 static const struct submission *find_unclaimed(const struct matcher *matcher, const struct student *student)
@@ -168,18 +179,20 @@ static const struct submission *find_unclaimed(const struct matcher *matcher, co
     for (size_t s = 0; s < matcher->submissions->count; s++) {
         const struct submission *submission = &matcher->submissions->items[s];
         bool has_both_numbers = student->moodle_id != 0 && submission->moodle_id != 0;
-        if (matcher->uses[s] == USE_FREE && !has_both_numbers) {
+        if (matcher->uses[s] == USE_FREE && !has_both_numbers && !is_document_of_student(matcher, s)) {
             return submission;
         }
     }
     return nullptr;
 }
 
-static const struct roster_row *find_submitting_partner(const struct matcher *matcher, const char *group)
+static const struct roster_row *find_submitting_partner(const struct matcher *matcher, size_t student)
 {
+    const char *group = matcher->students[student].student.group;
+
     for (size_t r = 0; group[0] != '\0' && r < matcher->student_count; r++) {
         const struct roster_row *row = &matcher->students[r];
-        if (row->submission != nullptr && strcmp(row->student.group, group) == 0) {
+        if (r != student && row->submission != nullptr && strcmp(row->student.group, group) == 0) {
             return row;
         }
     }
@@ -196,12 +209,24 @@ static bool fits_no_submission(const struct matcher *matcher)
     return matcher->submissions->count > 0;
 }
 
-/* A student gets 0 for a missing submission only if nothing suggests that there is one. */
+/* A document is usually a report, and the code is in another submission. */
+static bool may_lack_code(const struct matcher *matcher, size_t student)
+{
+    const struct roster_row *row = &matcher->students[student];
+
+    if (row->submission == nullptr) {
+        return is_open(row);
+    }
+    return sign_at(matcher, student, (size_t)(row->submission - matcher->submissions->items)) ==
+           SIGN_DOCUMENT;
+}
+
+/* A student gets 0 for missing code only if nothing suggests that there is some. */
 static void check_absence(const struct matcher *matcher, size_t student)
 {
     struct roster_row *row = &matcher->students[student];
     const struct submission *resembling = find_resembling(matcher, student);
-    const struct roster_row *partner = find_submitting_partner(matcher, row->student.group);
+    const struct roster_row *partner = find_submitting_partner(matcher, student);
     const struct submission *unclaimed = find_unclaimed(matcher, &row->student);
 
     if (resembling != nullptr) {
@@ -209,7 +234,7 @@ static void check_absence(const struct matcher *matcher, size_t student)
                  _("\"%.200s\" may be this student's. If it is, give it the student's name; if not, add its "
                    "author to the list"),
                  resembling->entry);
-    } else if (row->student.has_submitted) {
+    } else if (row->student.has_submitted && row->submission == nullptr) {
         snprintf(
             row->problem, sizeof row->problem, "%s",
             _("the worksheet has a time of submission, but no submission was found. Download both again"));
@@ -392,7 +417,7 @@ void roster_match(struct roster *roster, const struct submissions *submissions, 
         match_by(&matcher, sign);
     }
     for (size_t r = 0; submissions->is_class && r < matcher.student_count; r++) {
-        if (is_open(&roster->rows[r])) {
+        if (may_lack_code(&matcher, r)) {
             check_absence(&matcher, r);
         }
     }
