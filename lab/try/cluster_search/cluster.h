@@ -100,6 +100,7 @@ struct cluster_engine {
     unsigned (*run)(struct cluster_run *run);
 
     unsigned runs[CLUSTER_STAGES];
+    unsigned first_stage;      /* only earlier releases made runs of the stages below this one */
     unsigned scripted_stages;  /* runs of the stages below this one have steps; `lab live` can play stage 0 */
     unsigned scene_properties; /* a bit for each violation that a scene can show */
     const char *scene_head;    /* the lines of a scene that choose the part and its settings */

@@ -20,6 +20,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/time.h>
@@ -383,9 +384,7 @@ static void repeat_saved(unsigned number)
     if (number != 0 || !read_saved(search->task->properties[0].name, &run)) {
         return;
     }
-    if (search->engine->runs[run.stage] == 0) {
-        return; /* only an earlier release made runs of this stage */
-    }
+    run.stage = MAX(run.stage, search->engine->first_stage);
     share->current = run;
     run_current(0, false);
     if (recorder.failed) {

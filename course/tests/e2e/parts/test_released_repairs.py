@@ -41,5 +41,11 @@ def long_a_saved_run_keeps_its_two_nodes_and_does_not_fail_a_program_for_three()
         assert done.returncode == 0, done
 
 
+def long_a_search_begins_with_the_run_that_an_earlier_release_has_saved():
+    with saved_short_runs() as (_, try_short):
+        done = try_short("parte3", "parte3_hello.c", "--level", "restart", TRY_RUNS="0")
+        assert done.returncode == 1 and "Delivery 1 is" in done.stdout and " ana" not in done.stdout, done
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
