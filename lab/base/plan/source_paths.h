@@ -13,4 +13,6 @@
 #define SHORT_GROUP_SCRIPT "lab/try/short_group/compile"
 #define SHARED_STEPS       HARNESS_FOLDER "/steps.sh" /* each of those scripts reads this file */
 
+#define RELEASED_RULES "lab/show/live/old_rules/released.txt" /* the hashes of the rules up to 2.0.0 */
+
 #endif

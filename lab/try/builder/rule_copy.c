@@ -1,6 +1,8 @@
 #include "lab/try/builder/rule_copy.h"
 
 #include "common/system/directory.h"
+#include "lab/base/plan/run_programs.h"
+#include "lab/base/plan/source_paths.h"
 #include "lab/base/rule/tried_code.h"
 #include "lab/try/builder/shipped_rules.h"
 #include "lab/try/order_search/try.h"
@@ -13,19 +15,26 @@
 
 #define SOURCE_MAX (1024 * 1024)
 
+/* Appends the hash by which shipped_rules.h and RELEASED_RULES know a text. */
+static void add_hash(struct buffer *out, const struct buffer *text)
+{
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+
+    SHA256((const unsigned char *)text->bytes, text->length, hash);
+    for (size_t i = 0; i < SHIPPED_HASH_BYTES; i++) {
+        buffer_add_format(out, "%02x", hash[i]);
+    }
+}
+
 /* True if the file has the text that this version ships under its name, in the task's folder. */
 static bool is_shipped(const struct task *task, const char *name, const char *path)
 {
-    unsigned char hash[SHA256_DIGEST_LENGTH];
     struct buffer text = {};
     struct buffer line = {};
     bool is_listed = false;
 
     if (file_read(path, SOURCE_MAX, &text) == 0) {
-        SHA256((const unsigned char *)buffer_string(&text), text.length, hash);
-        for (size_t i = 0; i < SHIPPED_HASH_BYTES; i++) {
-            buffer_add_format(&line, "%02x", hash[i]);
-        }
+        add_hash(&line, &text);
         buffer_add_format(&line, " %s/%s", task->folder, name);
     }
     for (size_t i = 0; i < COUNT_OF(shipped_rules); i++) {
@@ -132,9 +141,25 @@ void rule_copy_make(const struct task *task, const char *replaced, const char *p
     }
 }
 
+/* Up to 2.0.0, a copy had all rules. Those that a release shipped are Ordem's own code. */
+static bool was_released(const struct buffer *text)
+{
+    char sources[PATH_MAX];
+    struct buffer list = {};
+    struct buffer hash = {};
+
+    add_hash(&hash, text);
+    bool is_listed = run_find_sources(sources, sizeof sources) &&
+                     file_read(PATH_OF("%s/" RELEASED_RULES, sources), SOURCE_MAX, &list) == 0 &&
+                     text_contains(buffer_text(&list), buffer_text(&hash));
+    buffer_free(&list);
+    buffer_free(&hash);
+    return is_listed;
+}
+
 static void list_if_untried(const char *path, const struct buffer *text, void *paths)
 {
-    if (text == nullptr || !tried_code_has(buffer_text(text))) {
+    if (text == nullptr || !(tried_code_has(buffer_text(text)) || was_released(text))) {
         arguments_add(paths, LIST_OF(path));
     }
 }

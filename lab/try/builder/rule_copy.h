@@ -12,7 +12,8 @@
  * unset. */
 void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program);
 
-/* Appends the paths of those sources in such a copy that this user's `lab try` has never had. */
+/* Appends the paths of those sources in such a copy that no release up to 2.0.0 has shipped, and that this
+ * user's `lab try` has never had. */
 void rule_copy_list_untried(const char *copy, struct arguments *paths);
 
 #endif

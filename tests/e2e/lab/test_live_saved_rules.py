@@ -76,6 +76,20 @@ def test_the_hashes_of_the_shipped_rules_are_current():
     assert Path(ROOT, "lab/try/builder/shipped_rules.h").read_text() == header, "run tools/shipped-rules"
 
 
+def test_an_old_scene_needs_consent_only_for_its_edited_files():
+    with scratch_folder() as folder:
+        rules = copy_rules("2821ba57", "parte1", folder)
+        scene = rules / "a.scene"
+        scene.write_text(f"title t\npart parte1\nrule .\nstep s\n{STEPS['parte1']}")
+        command = "live", "--play", "--out", f"{folder}/logs", str(scene)
+        status, _, errors = lab(*command)
+        assert status == 0, errors
+
+        append(rules / "order.c", "/* Ana's */")
+        status, _, errors = lab(*command)
+        assert status == 2 and "/order.c\n" in errors and "main.c" not in errors, errors
+
+
 def test_only_a_scene_up_to_version_2_0_0_is_migrated():
     """Version 2.0.0 has removed the name log_id, so a later rule may use it for its own purposes."""
     with scratch_folder() as folder:
