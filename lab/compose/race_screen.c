@@ -56,19 +56,21 @@ void race_screen_begin(const struct part_plan *plan)
 
 /* ---- the replicas, side by side ---- */
 
-/* In a narrow column, the word "deliver" and the padding of the other verbs would leave no room for the key.
- */
+/* A narrow column has no room for "hold    #2 demo1 = B". All steps of a table are about the key that its
+ * heading names, so "hold    #2 B" says the same. */
 static void shorten_steps(struct column *column)
 {
-    const char *delivery = _("deliver {1}");
-    size_t verb_length = strcspn(delivery, "{");
-
     for (struct column_cell *cell = column->cells; cell < column->cells + column->count; cell++) {
-        if (strncmp(cell->text, delivery, verb_length) == 0) {
-            memmove(cell->text, cell->text + verb_length, strlen(cell->text + verb_length) + 1);
-        } else {
-            column_remove_padding(cell);
+        char *equals = strstr(cell->text, " = ");
+        if (equals == nullptr) {
+            continue;
         }
+        const char *value = equals + strlen(" = ");
+        char *key = equals;
+        while (key > cell->text && key[-1] != ' ') {
+            key--;
+        }
+        memmove(key, value, strlen(value) + 1);
     }
 }
 

@@ -63,6 +63,16 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
         assert "<html" in (group.folder.path / "report/report.html").read_text()
 
 
+def test_the_steps_of_five_nodes_are_not_cut():
+    names = [*NODES, "node4", "node5"]
+    with Folder() as folder, Group(**folder.settings, MEMBERS=",".join(names)) as group:
+        for name in names:
+            group.start(name, PROMPT_FIFO=f"{folder.name}/{name}.fifo")
+        for language, lost in ("C.UTF-8", "lost C"), ("pt_BR.UTF-8", "C se perde"):
+            screen = folder.race("parte1", [], LC_ALL=language)
+            assert len(screen.winners) == 5 and lost in screen.words and "…" not in screen.text, screen
+
+
 def test_the_nodes_of_parte2_disagree():
     with Folder() as folder, Store("parte2", shared_broker(), **folder.settings) as store:
         nodes, targets = start_nodes(store)
