@@ -205,6 +205,13 @@ def test_a_refused_reuse_of_an_id_breaks_no_guarantee():
     assert no_creation("value=1", 'reason="repeated"')["outcome"] == "violated"
 
 
+def test_a_flag_with_the_name_stored_hides_no_divergence():
+    script = "a send a1; b send b1; a deliver a1; a deliver b1; b deliver b1; b deliver a1"
+    for stored, outcome in ("true", "violated"), ('"1"', "holds"):
+        text = log(script).replace('"deliver"', f'"deliver", "stored": {stored}')
+        assert judge(text=text)["convergence"]["outcome"] == outcome, text
+
+
 def test_all_dates_of_a_log_have_one_order():
     pattern = r"(?<time>\S+ \S+) (?<node>\w) (?:(?<send>sends)|applies) (?<uuid>\w+) (?<key>\w)=(?<value>\w)"
     for before, after in ("01/12/2027", "01/13/2027"), ("12/01/2027", "13/01/2027"):
