@@ -79,25 +79,43 @@ void log_put_line(struct log_rewrite *log, struct text line, size_t number)
 
 /* ---- pipes and gzip ---- */
 
+static bool begins_like_gzip(struct text start)
+{
+    return text_skip(&start, "\x1F\x8B");
+}
+
+/* True if the latest read, which has returned `block`, has met damage. zlib 1.3.2 forgets a truncation at the
+ * next read, and copies a file with a bad header as if it were plain text. */
+static bool has_met_damage(gzFile in, struct text block, bool is_first)
+{
+    int status;
+
+    gzerror(in, &status);
+    return status != Z_OK || (is_first && gzdirect(in) && begins_like_gzip(block));
+}
+
 /* Copies a pipe or a file, and decompresses it if it is gzip. */
 static void unpack(struct log_rewrite *rewrite)
 {
     struct conversion *log = container_of(rewrite, struct conversion, rewrite);
-    int64_t unpacked = 0;
-    int length;
-    int status;
 
-    while ((length = gzread(rewrite->in, log->room, LOOKED_AT)) > 0 && unpacked <= UNPACKED_MAX) {
-        fwrite(log->room, 1, (size_t)length, rewrite->out);
+    for (int64_t unpacked = 0; unpacked <= UNPACKED_MAX;) {
+        int length = gzread(rewrite->in, log->room, LOOKED_AT);
+        struct text block = {log->room, (size_t)MAX(length, 0)};
+
+        if (has_met_damage(rewrite->in, block, unpacked == 0)) {
+            log->code =
+                error_set(log->error, ERROR_FILE, "%s: the gzip file is damaged or truncated", log->path);
+            return;
+        }
+        if (block.length == 0) {
+            return;
+        }
+        fwrite(block.bytes, 1, block.length, rewrite->out);
         unpacked += length;
     }
-    gzerror(rewrite->in, &status);
-    if (length > 0) {
-        log->code = error_set(log->error, ERROR_FILE, "%s: its uncompressed size exceeds the limit of %d GiB",
-                              log->path, (int)(UNPACKED_MAX >> 30));
-    } else if (status != Z_OK) {
-        log->code = error_set(log->error, ERROR_FILE, "%s: the gzip file is damaged or truncated", log->path);
-    }
+    log->code = error_set(log->error, ERROR_FILE, "%s: its uncompressed size exceeds the limit of %d GiB",
+                          log->path, (int)(UNPACKED_MAX >> 30));
 }
 
 /* ---- encodings ---- */
@@ -194,7 +212,7 @@ int log_make_plain(int descriptor, const char *path, struct error *error)
     *start = (struct text){log.room, (size_t)MAX(length, 0)};
     if (length < 0 && errno != ESPIPE) {
         refuse(&log, path);
-    } else if (length < 0 || text_skip(start, "\x1F\x8B")) { /* a pipe, or gzip */
+    } else if (length < 0 || begins_like_gzip(*start)) { /* a pipe, or gzip */
         convert(&log, unpack);
     }
     refuse_binary(&log);

@@ -436,6 +436,9 @@ static void the_cause_of_a_refusal_is_named(void **)
 {
     expect_refused(text_of("PK\x03\x04 and so on"), "it is a ZIP archive");
     expect_refused(text_of("\x1F\x8B\x08 and so on"), "the gzip file is damaged or truncated");
+    /* A valid header, and the beginning of a stored block of 257 bytes. */
+    expect_refused(text_of("\x1F\x8B\x08\x01time\x02\x03\x01\x01\x01\xFE\xFE{}\n"),
+                   "the gzip file is damaged or truncated");
     expect_refused(text_of(""), "it is empty");
     expect_refused(text_of("{\"msg\":\"hello\"}\n"), "none has \"ts\", \"node\" and \"event\"");
     expect_refused(text_of("2026-01-01 hello\n"), "--lines REGEX");
