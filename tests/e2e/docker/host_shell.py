@@ -11,6 +11,8 @@ from terminal import Terminal
 BUILD_PATIENCE = 1800  # seconds for a command that builds an image first, on a busy machine
 # The last line of the guide at a start: the way to its steps, or the verdict of its race.
 LAST_LINE = r"^guide-1 +\|   (docker .* exec guide cat steps|[✓✗] .*\brace\b.*)\Z"
+# Newer versions of Compose keep a menu below the lines of `up`. It takes three rows of the screen.
+MENU = re.compile(r"\s*^.*\bw Enable Watch\b.*\Z", re.M)
 TOOLS = ("demo", "prompt", "compare")
 
 
@@ -23,11 +25,11 @@ class Shell(Terminal):
         super().__init__(80, 24, "bash", "-c", script, COMPOSE_PROJECT_NAME=project, MAKEFLAGS="")
 
     def text(self):
-        return "\n".join(self.screen()).rstrip()
+        return MENU.sub("", "\n".join(self.screen()).rstrip())
 
     def output(self):
         """Everything that the line has printed, with wrapped lines joined."""
-        return re.sub(r"\[\d+\]$", "", "\n".join(self.all()).rstrip())
+        return re.sub(r"\[\d+\]$", "", MENU.sub("", "\n".join(self.all()).rstrip()))
 
     def status(self):
         found = re.search(r"\[(\d+)\]$", self.text())
