@@ -34,21 +34,40 @@ static bool follow_sequencer(struct node *node, int64_t group, int64_t seq)
     return *own == group;
 }
 
+static void exit_as_of_earlier_run(struct node *node)
+{
+    struct error error;
+
+    error_set(&error, ERROR_NETWORK,
+              "this node has commands of an earlier run, and the sequencer has given their numbers to "
+              "others: restart this node to join the new run, without its old store");
+    shell_die(&node->replica.shell, &error);
+}
+
+/* A sequencer with the id g may take over again although it has missed some of the first n commands. It then
+ * reuses their numbers. Once it has reached n, the ids alone would no longer show that. */
+static bool is_from_stale_sequencer(struct node *node, const struct message *command)
+{
+    int64_t last_common_seq = node->replica.links.recovery.group - command->route.group;
+
+    return 0 < last_common_seq && last_common_seq <= node->seen_seq &&
+           replica_is_seq_reused(&node->replica, command);
+}
+
 bool group_admits_command(struct node *node, const struct message *command)
 {
+    if (is_from_stale_sequencer(node, command)) {
+        exit_as_of_earlier_run(node);
+    }
     return follow_sequencer(node, command->route.group, command->seq);
 }
 
 bool group_admits(struct node *node, const struct recovery_note *note)
 {
     int64_t *own = &node->replica.links.recovery.group;
-    struct error error;
 
     if (note->type == NOTE_LEADER && !follow_sequencer(node, note->group, note->seq)) {
-        error_set(&error, ERROR_NETWORK,
-                  "this node has commands of an earlier run, and the sequencer has given their numbers to "
-                  "others: restart this node to join the new run, without its old store");
-        shell_die(&node->replica.shell, &error);
+        exit_as_of_earlier_run(node);
     }
     if (note->type == NOTE_STATE && *own == 0) {
         *own = note->group;

@@ -30,7 +30,7 @@ static const char *const shipped_rules[] = {
     "d21909626d9b8502 parte3-sequencer/catch_up.c",
     "5ab23d3e68a76b2d parte3-sequencer/checkpoint.c",
     "17f67222b0484a4e parte3-sequencer/checkpoint.h",
-    "5a719111f6efd926 parte3-sequencer/group.c",
+    "144860d9c14fc6f7 parte3-sequencer/group.c",
     "698decfd7d651e62 parte3-sequencer/group.h",
     "b546845cd760f8d3 parte3-sequencer/history.c",
     "6a73b5acf327424a parte3-sequencer/history.h",

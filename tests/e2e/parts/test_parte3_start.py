@@ -321,6 +321,25 @@ def test_a_sequencer_takes_over_again_after_a_spare_has_continued_its_numbering(
             assert node.store() == {"a": 1, "c": 1} | writes_at_the_spare
 
 
+def long_a_node_exits_if_a_sequencer_takes_over_again_and_reuses_the_numbers_of_the_spare():
+    """Otherwise the node would discard the write "lost", which has got its ok, and would then continue."""
+    with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
+        store.start("first", "sequencer", AMQP_URL=relay.url)
+        node = store.start("node1")
+        for _ in range(2):
+            node.set("a", 1, wait=True)
+        relay.cut()
+        spare = store.start("spare", "sequencer")
+        node.set("b", 1, wait=True)
+        lose_the_history(store, spare)
+        restart_until_it_announces_a_new_id(store, spare)
+        spare.stop()
+        node.set("lost", 1)
+
+        relay.restore()
+        assert_exits_as_of_an_earlier_run(node)
+
+
 def test_reads_do_not_push_out_the_id_of_a_write():
     with Store("parte3", shared_broker()) as store:
         sequencer = store.start("sequencer", "sequencer", LOG_LEVEL="info")
