@@ -3,10 +3,21 @@
 #include "common/base/words.h"
 #include "lab/base/bridge/course.h"
 #include "lab/try/builder/rule_copy.h"
+#include "lab/try/builder/try_cluster.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* Returns the folder of the part's rules if the scene is from a release up to 2.0.0, or else nullptr. */
+static const char *find_old_rules(const struct scene *scene)
+{
+    if (scene->plan == nullptr || scene->version[0] != '\0') {
+        return nullptr;
+    }
+    const struct cluster_task *cluster = cluster_task_find(part_plan_program(scene->plan));
+    return cluster != nullptr ? cluster->rules : part_plan_folder(scene->plan);
+}
 
 /* The processes of a part need the network, so no sandbox can confine a rule. A rule in one file can use the
  * files beside it, so it is foreign whatever its text is; `lab try` saves only folders. */
@@ -19,7 +30,7 @@ static void list_rule(const struct scene *scene, struct arguments *files)
         return; /* the backend reports a missing rule */
     }
     if (S_ISDIR(status.st_mode)) {
-        rule_copy_list_untried(path, files);
+        rule_copy_list_untried(path, find_old_rules(scene), files);
     } else {
         arguments_add(files, LIST_OF(path));
     }

@@ -141,30 +141,42 @@ void rule_copy_make(const struct task *task, const char *replaced, const char *p
     }
 }
 
-/* Up to 2.0.0, a copy had all rules. Those that a release shipped are Ordem's own code. */
-static bool was_released(const struct buffer *text)
+struct untried_files {
+    const char *old_rules; /* see rule_copy_list_untried */
+    struct arguments *paths;
+};
+
+/* True if a release up to 2.0.0 shipped this text under this name, in the folder `rules`. */
+static bool was_released(const char *rules, const char *name, const struct buffer *text)
 {
     char sources[PATH_MAX];
     struct buffer list = {};
-    struct buffer hash = {};
+    struct buffer line = {};
 
-    add_hash(&hash, text);
+    add_hash(&line, text);
+    buffer_add_format(&line, " %s/%s\n", rules, name);
     bool is_listed = run_find_sources(sources, sizeof sources) &&
                      file_read(PATH_OF("%s/" RELEASED_RULES, sources), SOURCE_MAX, &list) == 0 &&
-                     text_contains(buffer_text(&list), buffer_text(&hash));
+                     text_contains(buffer_text(&list), buffer_text(&line));
     buffer_free(&list);
-    buffer_free(&hash);
+    buffer_free(&line);
     return is_listed;
 }
 
-static void list_if_untried(const char *path, const struct buffer *text, void *paths)
+static void list_if_untried(const char *path, const struct buffer *text, void *context)
 {
-    if (text == nullptr || !(tried_code_has(buffer_text(text)) || was_released(text))) {
-        arguments_add(paths, LIST_OF(path));
+    const struct untried_files *files = context;
+
+    if (text != nullptr && files->old_rules != nullptr &&
+        was_released(files->old_rules, basename(path), text)) {
+        return;
+    }
+    if (text == nullptr || !tried_code_has(buffer_text(text))) {
+        arguments_add(files->paths, LIST_OF(path));
     }
 }
 
-void rule_copy_list_untried(const char *copy, struct arguments *paths)
+void rule_copy_list_untried(const char *copy, const char *old_rules, struct arguments *paths)
 {
-    visit_sources(copy, list_if_untried, paths);
+    visit_sources(copy, list_if_untried, &(struct untried_files){old_rules, paths});
 }

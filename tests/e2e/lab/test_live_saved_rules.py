@@ -90,6 +90,27 @@ def test_an_old_scene_needs_consent_only_for_its_edited_files():
         assert status == 2 and "/order.c\n" in errors and "main.c" not in errors, errors
 
 
+def test_a_released_file_needs_consent_wherever_the_lab_would_compile_it():
+    for head, name in ("version 2.1.0\n", "order.c"), ("", "main.c"):
+        with scratch_folder() as folder:
+            Path(folder, name).write_bytes(git("show", "2821ba57:parte1-multicast/order.c"))
+            scene = Path(folder, "a.scene")
+            scene.write_text(f"title t\npart parte1\n{head}rule .\nstep s\n{STEPS['parte1']}")
+            status, _, errors = lab("live", "--play", "--out", f"{folder}/logs", str(scene))
+            assert status == 2 and f"/{name}\n" in errors and "--unsafe" in errors, errors
+
+
+def test_an_old_scene_of_paxos_or_the_chat_names_only_its_edited_file():
+    for part, name in ("paxos", "acceptor.c"), ("parte5", "chat.c"):
+        with scratch_folder() as folder:
+            rules = copy_rules("2821ba57", part, folder)
+            append(rules / name, "/* Ana's */")
+            scene = rules / "a.scene"
+            scene.write_text(f"title t\npart {part}\nrule .\nstep s\n{STEPS[part]}")
+            status, _, errors = lab("live", "--play", "--out", f"{folder}/logs", str(scene))
+            assert status == 2 and errors.count(str(rules)) == 1 and f"/{name}\n" in errors, errors
+
+
 def test_only_a_scene_up_to_version_2_0_0_is_migrated():
     """Version 2.0.0 has removed the name log_id, so a later rule may use it for its own purposes."""
     with scratch_folder() as folder:
