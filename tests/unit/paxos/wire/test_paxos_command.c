@@ -189,8 +189,8 @@ static void the_fast_path_declines_other_commands(void **)
         PLAIN("\"c\"", "\"v\"", "\"x\"", "-1"),
         PLAIN("\"c\"", "\"v\"", "\"x\"", "1.5"),
         PLAIN("\"c\"", "\"v\"", "\"x\"", "111111111111111111111111111111111"),
-        "{\"clientId\":\"c\",\"data\":\"v\",\"notify\":\"a:1\",\"operation\":\"SET\",\"resource\":\"x\","
-        "\"timestamp\":1}",
+        ("{\"clientId\":\"c\",\"data\":\"v\",\"notify\":\"a:1\",\"operation\":\"SET\",\"resource\":\"x\","
+         "\"timestamp\":1}"),
         "{\"clientId\":\"c\",\"operation\":\"GET\",\"resource\":\"x\",\"timestamp\":1}",
     };
     const char *whole = PLAIN("\"c\"", "\"v\"", "\"x\"", "17");
