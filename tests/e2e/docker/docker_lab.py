@@ -27,6 +27,7 @@ from containers import (
 )
 from ordem import HAS_COURSE
 
+NOTICE = "Compiling the full programs"
 SOLUTIONS = [
     f"course/tests/exercises/mutual-exclusion/{name}"
     for name in (
@@ -242,15 +243,27 @@ def core_story():
         def core(line, *options):
             return part.compose("run", "--rm", "-T", *options, "core", *shlex.split(line))
 
+        def compiled():
+            """When a container last stored the programs that it had compiled. Empty if none has."""
+            return [archive.stat().st_mtime_ns for archive in folder.glob("build/.programs-of-core-*")]
+
         try:
             status, output = core("try parte3 --short --level catch-up --rule mine.c")
             again = re.search(r"docker compose run --rm core (try .*--again.*)", output)
             if not check("core tries a copy, and suggests itself", status == 1 and again, output[-3000:]):
                 return
+            check("try --short compiles no full program", not compiled(), output[-3000:])
             status, output = core(again[1])
             check("the saved run fails again", status == 1, output[-3000:])
+
             status, output = core("demo parte2 parte3")
             check("core compares two parts", status == 0, output[-3000:])
+            first = compiled()
+            check("that command compiles the full programs, and says so", first and NOTICE in output, output)
+            status, output = core("run parte1 --ops 12")
+            is_reused = status == 0 and compiled() == first and NOTICE not in output
+            check("the next container compiles nothing", is_reused, output[-3000:])
+
             live = part.command("run", "--rm", "--service-ports", "core", "live")
             with Terminal("", *live[1:]) as teacher:
                 check("core serves lab live", eventually(lambda: "<html" in page_at("/")), teacher.text)
