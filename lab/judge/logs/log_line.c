@@ -361,7 +361,7 @@ static enum log_line_kind read_text_form(struct log_line_reader *reader, struct 
     size_t *cut_width = &reader->dialect.cut_width;
 
     if (!convert_text_form(&reader->json, open_field(&reader->value, line, start)) ||
-        read_object(reader, (struct text){}, buffer_text(&reader->json), record) != LOG_LINE_RECORD ||
+        read_object(reader, (struct text){0}, buffer_text(&reader->json), record) != LOG_LINE_RECORD ||
         is_cut_in_id(line, record)) {
         *cut_width = MAX(*cut_width, text_width(line));
         return LOG_LINE_DAMAGED;

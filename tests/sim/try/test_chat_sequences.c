@@ -890,59 +890,59 @@ static void check_known_sequences(void)
     static const struct {
         unsigned servers;
         bool is_hasty;
-        const char *steps;
         bool majority; /* at the start */
+        const char *steps;
     } known[] = {
         /* A backup returns while no client writes, and takes over. The others must then wait for it. */
-        {3, false, "-3 w3 -1 +3 -2 w3 -3 +1 +2 w3"},
-        {3, false, "-3 w3 -1 +1 x1 +3 -2 +1 w3"},
+        {3, false, false, "-3 w3 -1 +3 -2 w3 -3 +1 +2 w3"},
+        {3, false, false, "-3 w3 -1 +1 x1 +3 -2 +1 w3"},
         /* A server answers a waiting candidate, and stops again. */
-        {4, false, "-4 -1 -2 w4 -3 +1 -1 +1 -1 +1 +2 -2 +3 -3 -1 +1 +3 w4"},
+        {4, false, false, "-4 -1 -2 w4 -3 +1 -1 +1 -1 +1 +2 -2 +3 -3 -1 +1 +3 w4"},
         /* A witness stops before it has stored the new set. */
-        {2, true, "-1 w2 +1:9999 -2:1 -1:1 +1:1 +2:9999 -2:1 w2 -1:1 +2 w2"},
-        {3, true, "-1 -3 w3 -2 +1 +3 +2:9999 -2:200 -1 w3 -3 +2 w3"},
+        {2, true, false, "-1 w2 +1:9999 -2:1 -1:1 +1:1 +2:9999 -2:1 w2 -1:1 +2 w2"},
+        {3, true, false, "-1 -3 w3 -2 +1 +3 +2:9999 -2:200 -1 w3 -3 +2 w3"},
         /* A server leads beyond a partition, but no client writes there. */
-        {2, false, "i1 -2 h2 w2 +2"},
-        {3, false, "r2 w3 -3 h3 w3"},
-        {3, false, "-1 m3 +1 -2 h3 w3"},
+        {2, false, false, "i1 -2 h2 w2 +2"},
+        {3, false, false, "r2 w3 -3 h3 w3"},
+        {3, false, false, "-1 m3 +1 -2 h3 w3"},
         /* The primaries of two partitions have dropped each other, so the chat may wait for the third server.
          */
-        {3, false, "r2 -1 +1 -2 h3 i1 +2 -3 h3 w3 +3 w3"},
+        {3, false, false, "r2 -1 +1 -2 h3 i1 +2 -3 h3 w3 +3 w3"},
         /* The server with the better log returns, and is slow. */
-        {3, false, "r3 -1 w3 -3 h3 s3 +3"},
+        {3, false, false, "r3 -1 w3 -3 h3 s3 +3"},
         /* The lowest rank restarts while it is cut off. */
-        {3, false, "-1 p1 +1 -2 w3"},
+        {3, false, false, "-1 p1 +1 -2 w3"},
         /* The others continue without a paused backup or primary, and no message tells it so. */
-        {3, true, "z3 -1:1 +1 -1:1 -2 c3 w3 -3 +1 +2 w3"},
-        {3, false, "-1 z3 +1 w3 -2 -1 c3 w3"},
-        {3, false, "z3 w3 -1 -2 e3 w3"},
-        {3, true, "-1 w3 z2:1 +1 w3 -3 -1 c2 w3"},
-        {2, false, "z1 w2 -2 e1 w2"},
+        {3, true, false, "z3 -1:1 +1 -1:1 -2 c3 w3 -3 +1 +2 w3"},
+        {3, false, false, "-1 z3 +1 w3 -2 -1 c3 w3"},
+        {3, false, false, "z3 w3 -1 -2 e3 w3"},
+        {3, true, false, "-1 w3 z2:1 +1 w3 -3 -1 c2 w3"},
+        {2, false, false, "z1 w2 -2 e1 w2"},
         /* One server has acknowledged a write alone, and the others start first with a majority. */
-        {3, false, "-2 -3 w3 q3 +2 +3 w3 +1 w3"},
+        {3, false, false, "-2 -3 w3 q3 +2 +3 w3 +1 w3"},
         /* The same, but only its idle set names that server. */
-        {3, false, "-3 w3 -1 +3 -2 w3 q3 +1 +2 w3 +3 w3"},
+        {3, false, false, "-3 w3 -1 +3 -2 w3 q3 +1 +2 w3 +3 w3"},
         /* The same, but beyond a partition, so that no set of the others names that server. */
-        {3, false, "r3 -1 -2 w3 -3 h3 q3 +1 +2 w3 +3 w3"},
+        {3, false, false, "r3 -1 -2 w3 -3 h3 q3 +1 +2 w3 +3 w3"},
         /* A server has led alone in later epochs, and returns after a majority has stored a write. */
-        {3, false, "r3 -3 w3 -1 -2 +3 -3 +3 -3 +3 w3 q3 h3 +1 +2 w3 +3 w3"},
+        {3, false, false, "r3 -3 w3 -1 -2 +3 -3 +3 -3 +3 w3 q3 h3 +1 +2 w3 +3 w3"},
         /* A server acknowledges a write beyond a partition, before one change of QUORUM or after two. The
          * others take over with a majority, but no client writes there. */
-        {3, false, "r3 -1 -2 +2 -2 w3 q3 +1 +2 h3 +3 w3"},
-        {3, false, "r3 -1 q3 +1 +2 q3 +3 w3"},
+        {3, false, false, "r3 -1 -2 +2 -2 w3 q3 +1 +2 h3 +3 w3"},
+        {3, false, false, "r3 -1 q3 +1 +2 q3 +3 w3"},
         /* The last in-sync server answers the first takeover with a majority, and stops at once. */
-        {3, true, "-1 -2 w3 q3 +1 +2 +3:9999 -3:1 w3 q3 +3 w3"},
+        {3, true, false, "-1 -2 w3 q3 +1 +2 +3:9999 -3:1 w3 q3 +3 w3"},
         /* A primary drops both backups, which continue as a majority. It starts first with QUORUM=none. */
-        {3, false, "q3 +1 +2 +3 -2 -3 w3 -1 +2 +3 w3 q3 +1 w3 +2 +3 w3"},
+        {3, false, false, "q3 +1 +2 +3 -2 -3 w3 -1 +2 +3 w3 q3 +1 w3 +2 +3 w3"},
         /* A majority starts with empty disks, before the server that has the chat. */
-        {3, true, "q3 +1 +2 +3 w3 -1 d2 d3 +2 +3 w3 +1 w3"},
+        {3, true, false, "q3 +1 +2 +3 w3 -1 d2 d3 +2 +3 w3 +1 w3"},
         /* One of the two servers with a post loses its disk, and the other one stops. */
-        {3, false, "q3 +1 +2 +3 w3 -3 w3 -1 d2 +2 +3 w3 +1 w3"},
-        {3, false, "-1 w3 -3 +1 w3 -1 d2 +2 +3 w3 +1 w3"},
+        {3, false, false, "q3 +1 +2 +3 w3 -3 w3 -1 d2 +2 +3 w3 +1 w3"},
+        {3, false, false, "-1 w3 -3 +1 w3 -1 d2 +2 +3 w3 +1 w3"},
         /* The primary loses its disk, and starts with the server that lacks a post. */
-        {3, false, "-3 w3 -2 d1 +1 +3 w3 +2 w3", .majority = true},
+        {3, false, false, "-3 w3 -2 d1 +1 +3 w3 +2 w3", .majority = true},
         /* A server forgets its promise, and meets the primary that it has helped to replace. */
-        {3, false, "q3 +1 +2 +3 w3 i1 w3 -2 d3 h3 +3 w3 +2 w3"},
+        {3, false, false, "q3 +1 +2 +3 w3 i1 w3 -2 d3 h3 +3 w3 +2 w3"},
     };
 
     tally = (struct tally){};
