@@ -175,7 +175,7 @@ static struct text restore_spaces(struct log_line_reader *reader, struct text li
 {
     struct screen_lines *screen = &reader->dialect.screen;
 
-    if (memchr(line.bytes, NO_BREAK_SPACE[0], line.length) == nullptr) {
+    if (memchr(line.bytes, (unsigned char)NO_BREAK_SPACE[0], line.length) == nullptr) {
         return line;
     }
     struct text plain = with_plain_spaces(&reader->spaced, line);

@@ -940,7 +940,7 @@ static void check_known_sequences(void)
         {3, false, false, "q3 +1 +2 +3 w3 -3 w3 -1 d2 +2 +3 w3 +1 w3"},
         {3, false, false, "-1 w3 -3 +1 w3 -1 d2 +2 +3 w3 +1 w3"},
         /* The primary loses its disk, and starts with the server that lacks a post. */
-        {3, false, false, "-3 w3 -2 d1 +1 +3 w3 +2 w3", .majority = true},
+        {3, false, true, "-3 w3 -2 d1 +1 +3 w3 +2 w3"},
         /* A server forgets its promise, and meets the primary that it has helped to replace. */
         {3, false, false, "q3 +1 +2 +3 w3 i1 w3 -2 d3 h3 +3 w3 +2 w3"},
     };
