@@ -1,4 +1,5 @@
-"""How long a student waits: for a part's first image, after an edit of its rule, and for the first demo.
+"""How long a student waits: for a part's first image, after an edit of its rule, for the image `core`,
+and for the first demo.
 
 Each measurement runs in a fresh copy of the checkout. The first builds and the demo run once, whatever the
 number of rounds. If REFERENCE_ORDEM names a checkout of another version, they also run there."""
@@ -110,6 +111,25 @@ def measure_other_images(_: int) -> list[Row]:
     return rows
 
 
+def first_verdict_of_core(top: pathlib.Path) -> float:
+    """The unedited short program fails some levels, so the lab exits with 1."""
+    command = " ".join([*COMPOSE, "run --rm -T core try parte3 --short; test $? -eq 1"])
+    try:
+        return seconds_of(top, *COMPOSE, "build", "--no-cache", "core") + seconds_of(top, "sh", "-c", command)
+    finally:
+        seconds_of(top, *COMPOSE, "down", "--volumes")
+
+
+def measure_core(_: int) -> list[Row]:
+    if not has_docker():
+        return []
+    seconds = []
+    for checkout in CHECKOUTS:
+        with fresh_copy(checkout) as top:
+            seconds.append([first_verdict_of_core(top)])
+    return [row("core", "from a clone to the verdict of core try parte3 --short", seconds)]
+
+
 def first_demo(checkout: str) -> float:
     """The lab keeps one RabbitMQ running for each cache folder. So each demo gets a new folder, and has to
     start its own broker."""
@@ -126,4 +146,9 @@ def measure_first_demo(_: int) -> list[Row]:
     return [row("first-demo", "from a clone to the table of make demo", seconds)]
 
 
-SECTIONS = {"image": measure_image, "other-images": measure_other_images, "first-demo": measure_first_demo}
+SECTIONS = {
+    "image": measure_image,
+    "other-images": measure_other_images,
+    "core": measure_core,
+    "first-demo": measure_first_demo,
+}
