@@ -13,7 +13,8 @@ function describeCost({latencyUs, tries}) {
   return word("took_one", formatTime(latencyUs));
 }
 
-/* A read takes no instance. Its answer names the last one that it has seen, which any leader may have decided. */
+/* A read takes no instance. Its answer names the last one that it has seen, which any leader may have
+ * decided. */
 function describeSuccess(operation, {instanceId, proposerId, ageMs}) {
   const heading = word(operation === "SET" ? "decided" : "state_after", formatNumber(instanceId), proposerId);
   return isNumber(ageMs) ? `${heading}, ${word("old", formatTime(ageMs * 1000))}` : heading;

@@ -2,7 +2,10 @@
  * This file puts the lines of the story into these slots. */
 import { part } from "../../../lab/lesson/ui/parts.js";
 
-/** @typedef {[step: StoryLine, ...details: StoryLine[]]} Entry A step or an omission, and the lines below it. */
+/**
+ * A step or an omission, and the lines below it.
+ * @typedef {[step: StoryLine, ...details: StoryLine[]]} Entry
+ */
 
 /** Divides a story into its opening remarks, its entries, and its closing remarks.
  * @param {StoryLine[]} lines */

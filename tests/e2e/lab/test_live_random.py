@@ -27,7 +27,9 @@ TITLES = {  # the others only lack the "_"
 
 
 def stores_of(state):
-    """Returns the store of each running replica, such as {"node1": {"x": "x = 1"}}. A chat's has its posts."""
+    """Returns the store of each running replica, such as {"node1": {"x": "x = 1"}}.
+
+    A chat's store has its posts."""
     places = {"server": "delivered", **dict.fromkeys(("node", "leader", "follower", "learner"), "values")}
     replicas = [card for card in state["cards"] if card["role"] in places and card["state"] == "up"]
     return {

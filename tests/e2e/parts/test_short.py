@@ -654,7 +654,8 @@ static const char *incr(const char *value, const char *argument)
     return sum;
 }
 static const char *del(const char *value, const char *argument) { (void)value; (void)argument; return NULL; }
-static const char *half(const char *value, const char *argument) { (void)value; (void)argument; return "\xC3"; }
+static const char *half(const char *value, const char *argument)
+{ (void)value; (void)argument; return "\xC3"; }
 """
 DEFINES = 'command_define("INCR", incr); command_define("del", del); command_define("HALF", half);'
 

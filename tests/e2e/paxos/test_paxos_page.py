@@ -311,7 +311,8 @@ def long_a_double_click_starts_one_load():
     client = shared_cluster().clients[1]
     browser = open_page(client)
     wait_until(lambda: client.status()["inFlight"] == 0, "the end of an earlier load")
-    second_click = "document.getElementById('load').dispatchEvent(new MouseEvent('click', {detail: 2, cancelable: true}))"
+    event = "new MouseEvent('click', {detail: 2, cancelable: true})"
+    second_click = f"document.getElementById('load').dispatchEvent({event})"
     browser.run(f"document.getElementById('load').click(); {second_click}")
     wait_until(lambda: text(browser, "#load") == "Stop", "the button Stop")
     browser.run(second_click)

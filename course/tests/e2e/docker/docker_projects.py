@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """A student with only Docker does the six projects of docs/projects.md, and a teacher grades one of them.
 
-The test takes the folders and the commands from that page. The student's edits are the models of course/repairs/.
+The test takes the folders and the commands from that page.
+The student's edits are the models of course/repairs/.
 
 Prints TAP. `make test-docker` runs it; PROJECTS=1,6,grade selects sections.
 It is skipped without Docker and Compose v2.

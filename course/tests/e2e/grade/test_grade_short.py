@@ -204,7 +204,8 @@ def long_a_project_is_graded_only_by_its_name():
 PROBES = {
     "nothing": "false",
     "writes": 'fopen64("../common.txt", "w") != NULL',
-    "reads": 'fclose(fopen("own.txt", "w")) == 0 && !node_has_role("sequencer") && fopen64("../sequencer/own.txt", "r")',
+    "reads": 'fclose(fopen("own.txt", "w")) == 0 && !node_has_role("sequencer")'
+    ' && fopen64("../sequencer/own.txt", "r")',
     "memory": "syscall(SYS_shmget, 0, 0, 0) >= 0 || errno != EPERM",
     "mailbox": "finds_foreign_mark()",
 }
@@ -218,7 +219,8 @@ static bool finds_foreign_mark(void) {
     char own = node_name()[4], mark = 0;
     struct stat status;
     for (int file = 3; file < 64; file++) {
-        if (fstat(file, &status) == 0 && status.st_size > 512 * 1024 && pread(file, &mark, 1, status.st_size - 1) == 1) {
+        if (fstat(file, &status) == 0 && status.st_size > 512 * 1024 &&
+            pread(file, &mark, 1, status.st_size - 1) == 1) {
             pwrite(file, &own, 1, status.st_size - 1);
             if (mark != 0 && mark != own) { return true; }
         }

@@ -25,7 +25,8 @@ MODELS = sorted(set(Path(ROOT, "course/repairs").glob("*.patch")) - set(WITHOUT_
 OTHERS = sorted(Path(ROOT, "course/tests/repairs").glob("*.patch"))
 FIRST_LEVEL = {"parte3": "order", "parte4": "order", "paxos": "order", "parte5": "crash"}
 
-# For each level of docs/projects.md: the options of its experiment with `lab run`, and the guarantees that it gains.
+# For each level of docs/projects.md: the options of its experiment with `lab run`, and the
+# guarantees that it gains.
 PROJECTS = {
     ("parte1", "reliable"): ("--loss 0.2 --duplicate 0.2", ["delivery", "no_duplicates"]),
     ("parte1", "fifo"): ("--delay 0-300ms", ["fifo"]),

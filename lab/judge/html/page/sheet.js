@@ -369,7 +369,9 @@ class Sheet {
   xOfEnd(fault) {
     const { marks, kind } = this.run;
     const undoing = fault.kind === kind.kill ? kind.restart : kind.resume;
-    const end = marks.find((mark) => mark.kind === undoing && mark.target === fault.target && mark.t >= fault.t);
+    const end = marks.find(
+      (mark) => mark.kind === undoing && mark.target === fault.target && mark.t >= fault.t,
+    );
     return end === undefined ? this.right : this.xOf(end.t);
   }
 

@@ -46,7 +46,8 @@ function writeOf({ type, key, value }) {
  * @param {{write: string, colour: string}[]} followed
  */
 function colourSequence(run, followed) {
-  const classes = { first: "kind1", second: "kind4", third: "kind2" }; /* of lab/base/diagram/diagram_style.c */
+  /* These classes are those of lab/base/diagram/diagram_style.c. */
+  const classes = { first: "kind1", second: "kind4", third: "kind2" };
   for (const element of document.querySelectorAll(`#sequence${run.number} [data-write]`)) {
     const colour = followed.find(({ write }) => write === element.dataset.write)?.colour;
     const kind = classes[colour] ?? "kind0";
