@@ -61,9 +61,19 @@ static void split_vpl_name(struct submission_names *names)
     }
 }
 
+/* An archive or a folder may have code whatever its name is, and ana.py.txt is code. */
+static bool is_mere_document(const struct submission *submission)
+{
+    const char *entry = submission->entry;
+    bool is_code_or_archive = submission_name_length(entry) < strlen(entry);
+
+    return submission->layout == LAYOUT_PLAIN && path_matches(submission->name, DOCUMENTS) &&
+           !is_code_or_archive && !path_is_folder(PATH_OF("%s/%s", submission->folder, entry));
+}
+
 struct submission_names submission_names_of(const struct submission *submission)
 {
-    bool is_document = submission->layout == LAYOUT_PLAIN && path_matches(submission->name, DOCUMENTS);
+    bool is_document = is_mere_document(submission);
     char name[NAME_MAX + 1];
 
     text_copy(name, sizeof name, text_of(submission->name));
