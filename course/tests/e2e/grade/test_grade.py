@@ -13,8 +13,8 @@ import tempfile
 import zipfile
 
 from files import read, write
-from grading import DELIVER, HEAD, MULTIPUB, SEND, column, grade, need_sandbox, rule, table, zipped
-from ordem import LIMIT, ROOT, Skip, lab, program
+from grading import DELIVER, HEAD, MULTIPUB, SEND, column, commit, grade, need_sandbox, rule, table, zipped
+from ordem import LIMIT, ROOT, lab, program
 from tap import main
 
 WITH_LIBC = (
@@ -280,22 +280,8 @@ def long_moodles_worksheet_gives_times_and_gets_scaled_grades():
         assert rows["Participante3"]["Nome completo"] == 'Souza, "Bia"'
 
 
-def commit(repository, date):
-    environment = os.environ | {"GIT_COMMITTER_DATE": date + "T12:00:00"}
-    for command in (
-        "init -q",
-        "add .",
-        "-c user.name=student -c user.email=student@example.org commit -qm work",
-    ):
-        subprocess.run(
-            ["git", "-C", repository, *command.split()], env=environment, check=True, capture_output=True
-        )
-
-
 def long_clones_are_dated_by_commits_and_one_is_graded_again_like_its_class():
     need_sandbox()
-    if not shutil.which("git"):
-        raise Skip("no git")
     with tempfile.TemporaryDirectory() as folder:
         files = f"{folder}/parte2-submissions"
         for name, date, code in ("ana", "2020-01-01", rule()), ("bia", "2020-01-03", "wrong"):

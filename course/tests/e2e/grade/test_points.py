@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 from files import read, write
-from grading import column, need_sandbox, table
+from grading import column, commit, need_sandbox, table
 from node_solutions import lab_in, mistakes
 from ordem import scratch_folder
 from released import unpack
@@ -169,7 +169,9 @@ def points_in(folder: str, grades: str = "grades") -> dict[str, str]:
 
 def check_refusal(folder: str, cause: str, *arguments: str) -> None:
     def results() -> dict[Path, bytes]:
-        return {path: path.read_bytes() for path in Path(folder, "grades").rglob("*") if path.is_file()}
+        """A refusal, too, hides an old folder's results from Git."""
+        paths = set(Path(folder, "grades").rglob("*")) - {Path(folder, "grades/.gitignore")}
+        return {path: path.read_bytes() for path in paths if path.is_file()}
 
     before = results()
     status, text = grade(folder, *arguments)
@@ -198,7 +200,8 @@ def long_grading_one_student_of_version_1_3_grades_the_class_again():
             "davi": "0",
         }
         assert points_in(folder) == {"ana": "100", "bruno": "70", "carla": "10", "davi": "0"}, text
-        assert table(folder, "grades/grades.csv")["bruno"]["late"] == "yes"
+        assert table(folder, "grades/grades.csv")["bruno"]["late"] == "no", "only his file's date was late"
+        assert "do not count as late: ana, bruno, carla." in text, text
 
         status, text = grade(folder, MUTEX, "submissions/carla")
         assert (
@@ -247,10 +250,12 @@ def long_a_renewal_keeps_the_grade_of_a_moved_submission_and_an_extension():
         check_refusal(folder, "ana: the submission is no longer in submissions", MUTEX, "submissions/carla")
 
         Path(folder, "ana").rename(f"{folder}/submissions/ana")
+        commit(f"{folder}/submissions/bruno", "2026-12-02")  # after the class's deadline
         extended = read(folder, "grades/grades.csv").replace("tried,yes", "tried,no")  # as by a later --due
         write(folder, "grades/grades.csv", extended)
         status, text = grade(folder, MUTEX, "submissions/carla")
         assert status == 0 and table(folder, "grades/grades.csv")["bruno"]["late"] == "no", text
+        assert "do not count as late: ana, carla." in text, text
 
 
 def long_a_level_that_waits_too_long_costs_only_its_own_points():

@@ -3,6 +3,8 @@
 import csv
 import io
 import os
+import shutil
+import subprocess
 import zipfile
 
 from files import read
@@ -23,6 +25,21 @@ def zipped(files):
         for name, text in files.items():
             archive.writestr(name, text)
     return data.getvalue()
+
+
+def commit(repository, date):
+    """Makes the folder a clone whose only commit has this date."""
+    if not shutil.which("git"):
+        raise Skip("no git")
+    environment = os.environ | {"GIT_COMMITTER_DATE": date + "T12:00:00"}
+    for command in (
+        "init -q",
+        "add .",
+        "-c user.name=student -c user.email=student@example.org commit -qm work",
+    ):
+        subprocess.run(
+            ["git", "-C", repository, *command.split()], env=environment, check=True, capture_output=True
+        )
 
 
 def table(folder, name="out/grades.csv", key="name"):
