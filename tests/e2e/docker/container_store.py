@@ -194,6 +194,8 @@ class Part:
     def start(self, container):
         stayed_down = state(container).get("Running") is False
         status, output = run("docker", "start", container)
+        while self.composition.health(container) == "starting":  # the health check limits this wait
+            time.sleep(1)
         healthy = eventually(lambda: self.composition.is_healthy(container))
         return check(
             f"{container} stays down until docker start, then becomes healthy",

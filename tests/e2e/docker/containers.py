@@ -238,8 +238,11 @@ class Composition:
             return False
         return True
 
+    def health(self, container):
+        return state(container).get("Health", {}).get("Status")
+
     def is_healthy(self, container):
-        return state(container).get("Health", {}).get("Status") == "healthy"
+        return self.health(container) == "healthy"
 
     def runs_unprivileged(self, container, program):
         _, output = run(
