@@ -288,9 +288,9 @@ def test_the_race_tells_causal_from_total_order_in_a_short_program():
 
 def long_the_search_tells_a_majority_of_acknowledgements_from_all():
     acks = 'number(acks, command_string(oldest, "message_uuid"))'
-    all_members = f"node_member({acks}) != NULL"
+    all_members = f"node_member({acks}) != nullptr"
     for lacks_ack, truth in (
-        (f"{acks} == 0 || node_member(2 * {acks} - 1) != NULL", "✓✓✓✗✗"),  # a majority of any group
+        (f"{acks} == 0 || node_member(2 * {acks} - 1) != nullptr", "✓✓✓✗✗"),  # a majority of any group
         (f"{acks} < 3", "✓✓✓✓✓"),
     ):
         with scratch_folder() as folder:
