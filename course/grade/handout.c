@@ -13,6 +13,7 @@
 #include "course/grade/task/skeletons.h"
 #include "course/grade/task_choice.h"
 #include "course/page/page.h"
+#include "lab/base/program_image.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -264,7 +265,11 @@ static void print_grading_command(const struct grading *grading, const char *nam
 {
     struct buffer command = {};
 
-    argument_quote(system_program_name(), &command);
+    if (program_runs_through_compose()) {
+        buffer_add_string(&command, "docker compose run --rm"); /* only the service `grade` has a sandbox */
+    } else {
+        argument_quote(system_program_name(), &command);
+    }
     buffer_add_string(&command, " grade ");
     argument_quote(name, &command);
     buffer_add_string(&command, " submissions --points ");

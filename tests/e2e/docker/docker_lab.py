@@ -178,6 +178,7 @@ def a_class_is_graded(clone):
     status, output = clone.type("TRY_RUNS=100 build/lab handout parte3")
     check("lab handout parte3", status == 0 and list(clone.folder.glob("handout-parte3/*.zip")), output)
     check("the handout of a rule installs no compiler", "Installing:" not in output, output)
+    check("it suggests the service grade", "  docker compose run --rm grade parte3 " in output, output)
     (clone.folder / "submissions/ana").mkdir(parents=True)
     shutil.copy(ROOT / "parte3-sequencer/order.c", clone.folder / "submissions/ana")
     own = clone.folder.stat()
