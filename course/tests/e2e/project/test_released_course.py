@@ -196,7 +196,8 @@ def files_in(folder: str) -> set[Path]:
 
 def long_a_class_with_points_for_levels_keeps_its_algorithm_and_its_grades():
     kept = "name", "points", "most", "state", "same_as", "levels.asks-all", "levels.tie"
-    options = "--students", "class.txt", "--due", "2026-12-01 23:59", "--seed", "7"
+    terms = "--due", "2026-12-01 23:59", "--seed", "7"
+    options = "--students", "class.txt", *terms
     with saved("grading", "09e4f49c") as folder:
         expected = grades_in(f"{folder}/grades", *kept)
         assert [row[1] for row in expected] == ["100", "70", "0", "100", "0"]
@@ -209,6 +210,12 @@ def long_a_class_with_points_for_levels_keeps_its_algorithm_and_its_grades():
             assert done.returncode == 0 and grades_in(f"{folder}/{out}", *kept) == expected, done
             assert files <= files_in(f"{folder}/{out}"), files - files_in(f"{folder}/{out}")
 
+        # Only the date of a file made student2 late. "Upgrading" says to state that time in the list.
+        Path(folder, "times.csv").write_text(
+            "Name,Last modified (submission)\n"
+            "student1,\nstudent2,2026-12-02 12:00\nstudent3,\nstudent4,\nstudent5,\n"
+        )
+        options = "--students", "times.csv", *terms
         arguments = "submissions", "--points", "points.txt", *options, "--out", "short"
         done = lab_in(folder, "grade", "mutual-exclusion", *arguments, TZ="UTC")
         assert [points for (points,) in grades_in(f"{folder}/short", "points")] == "10 5 0 10 0".split(), done
