@@ -10,6 +10,8 @@ from short_project import ShortProject
 ENGLISH = "LANG=C.UTF-8"
 PROMPT = r">$"
 HOLD = r"\| .* (hold|retém) +#\d+ x = 2.*\n(.*\n)+.*\|   sequencer .*\n.*#\d+, .* node2 .*#\d+"
+# The first verdict may continue on a second, indented row.
+DEMO_DIVERGES = r"✗ .* demo1: .*\n(guide-1 +\|     \w.*\n)?guide-1 +\|   […✓] .* demo2.*"
 PASSWORDS = {"register": 2, "login": 1}  # how often the chat on a shared volume asks for one
 
 
@@ -43,7 +45,7 @@ class Teacher:
 
     def up_ends_with_demo(self, line):
         """In parts 1 and 2, demo1 diverges, and a node loses the write of demo2 or gets it late."""
-        verdicts = r"✗ .* demo1: .*\nguide-1 +\|   […✓] .* demo2.*" if self.diverges else r"✓ .* demo[12]"
+        verdicts = DEMO_DIVERGES if self.diverges else r"✓ .* demo[12]"
         self.check(f"after {line}, up ends with its verdicts", self.sees(self.up, verdicts + r"\Z"), self.up)
         comment(self.up.text())
 
