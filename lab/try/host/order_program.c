@@ -61,12 +61,12 @@ static bool ask(struct order *order, const char *name, struct actions *out)
     return installed;
 }
 
-/* The longest message that a rule may send. Parte 3 needs room for the field "after", which the node adds and
- * the sequencer replaces by "seq". */
+/* The longest message that a rule may send. Parte 3 needs room for two fields that the node adds: "group",
+ * and "after", which the sequencer replaces by "seq". */
 static size_t message_max(void)
 {
     if (PART_HAS(SEQUENCER)) {
-        return MESSAGE_STREAM_MAX - strlen(",\"after\":9223372036854775807");
+        return MESSAGE_STREAM_MAX - strlen(",\"after\":9223372036854775807,\"group\":9223372036854775807");
     }
     return PART_HAS(DATAGRAMS) ? MESSAGE_DATAGRAM_MAX : MESSAGE_STREAM_MAX;
 }
