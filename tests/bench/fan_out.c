@@ -76,7 +76,7 @@ static void prepare_publication(void)
 static void publish(uint64_t number)
 {
     struct text frames[] = {text_of(TOPIC), buffer_text(&fan_out.publication)};
-    char digits[NUMBER_DIGITS + 1];
+    char digits[sizeof "18446744073709551615"];
     struct error error;
 
     snprintf(digits, sizeof digits, "%012llu", (unsigned long long)number);
