@@ -112,10 +112,9 @@ def measure_other_images(_: int) -> list[Row]:
 
 
 def first_verdict_of_core(top: pathlib.Path) -> float:
-    """The unedited short program fails some levels, so the lab exits with 1."""
-    command = " ".join([*COMPOSE, "run --rm -T core try parte3 --short; test $? -eq 1"])
     try:
-        return seconds_of(top, *COMPOSE, "build", "--no-cache", "core") + seconds_of(top, "sh", "-c", command)
+        built = seconds_of(top, *COMPOSE, "build", "--no-cache", "core")
+        return built + seconds_of(top, *COMPOSE, "run", "--rm", "-T", "core", "try", "parte3", "--short")
     finally:
         seconds_of(top, *COMPOSE, "down", "--volumes")
 
