@@ -118,7 +118,10 @@ def test_an_old_copy_that_is_started_twice_fetches_the_later_updates():
         store.wait_until_equal([leader, follower])
         leader.stop()
 
+        # Without its queue, the follower misses the requests of both starts. So it does not send its store
+        # at once, but first gets the shorter one of the newer epoch.
         follower.pause()
+        shared_broker().control("delete_queue", store.name("follower1_updates"))
         second = store.start("leader2", "leader", DATA_DIR=str(old))
         second.restart()
         follower.resume()
