@@ -266,7 +266,7 @@ static void print_grading_command(const struct grading *grading, const char *nam
     struct buffer command = {};
 
     if (program_runs_through_compose()) {
-        buffer_add_string(&command, "docker compose run --rm"); /* only the service `grade` has a sandbox */
+        buffer_add_string(&command, COMPOSE_RUN); /* only the service `grade` has a sandbox */
     } else {
         argument_quote(system_program_name(), &command);
     }

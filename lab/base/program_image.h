@@ -4,6 +4,8 @@
 
 #include "common/base/error.h"
 
+#define COMPOSE_RUN "docker compose run --rm" /* the name of a service follows */
+
 /* In one of Ordem's images, advice to install a package would not help. There this function sets an
  * ERROR_PROCESS that names the missing program and the remedy (ORDEM_IMAGE), and returns true. */
 bool program_is_missing_in_image(const char *name, struct error *error);
