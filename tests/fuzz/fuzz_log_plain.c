@@ -1,10 +1,11 @@
 /* Reads any bytes as a file for `lab compare`: unpacks, decodes and joins its lines, and judges them. */
+#include "common/memory.h"
 #include "lab/judge/history/log_source.h"
 #include "lab/judge/judge.h"
 #include "lab/judge/logs/log_plain.h"
-#include "lab/judge/logs/screen_line.h"
 #include "tests/fuzz/fuzz.h"
 
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -16,8 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(descriptor >= 0);
     assert(write(descriptor, data, size) == (ssize_t)size);
     if (log_make_plain(descriptor, "a file", &error) == 0) {
-        struct log_source source = {.path = "a file", .descriptor = descriptor};
-        struct log_sources sources = {.items = &source, .count = 1};
+        struct log_sources sources = {.items = memory_new(sizeof *sources.items), .count = 1};
+        sources.items[0] = (struct log_source){.path = strdup("a file"), .descriptor = dup(descriptor)};
         struct history history = {};
         struct history_runs runs = {};
         struct judgement judgement;
@@ -28,8 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             judgement_free(&judgement);
         }
         history_free(&history);
-        screen_lines_free(&sources.dialect.screen);
-        short_ids_free(&sources.short_ids);
+        log_sources_free(&sources);
     }
     close(descriptor);
     return 0;
