@@ -99,7 +99,7 @@ LOST_MAJORITY = Excuse(
 # ---- another group's data ----
 
 FOREIGN_LEADER = Excuse(
-    RECOVERY, "with the folder of another group | It exits", "another group.*afresh", every, itself
+    RECOVERY, "with the folder of another group | It exits", "another group.*another DATA_DIR", every, itself
 )
 FOREIGN_MEMBER = Excuse(
     PAXOS_FAILURES, "A member starts with another cluster's data", "another cluster.*afresh", stale=itself
