@@ -173,6 +173,7 @@ struct chat_message {
 
     int64_t to_rank; /* the server that the sender wants to reach */
     int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq, after_epoch; /* of the replication */
+    int64_t lacked_seq;
     bool counted, whole;
     int64_t idle_epoch, idle_seq, idle_set; /* the lowest bit of `idle_set` is the first server */
     int64_t timeout_ms;                     /* of a list: see struct coordination_message */

@@ -187,6 +187,7 @@ struct chat_message message_from_replication(const struct replication_message *s
         message.after_seq = changes->after_seq;
         message.after_epoch = changes->after_epoch;
         message.whole = changes->from_start;
+        message.lacked_seq = changes->lacked_seq;
         if (changes->list.count == 1 && !changes->from_start) {
             message.service = service_of_change(changes->list.items[0]->type);
         }
@@ -225,7 +226,7 @@ bool replication_from_message(const struct chat_message *message, struct replica
         result->answer = (struct answer_fields){message->committed, message->counted};
     } else if (type == MESSAGE_CHANGES) {
         result->changes = (struct changes_fields){message->changes, message->after_seq, message->after_epoch,
-                                                  message->whole};
+                                                  message->whole, message->lacked_seq};
     } else if (type == MESSAGE_ACK) {
         result->ack.sent_ms = message->ack_ms;
     } else if (type == MESSAGE_PING) {

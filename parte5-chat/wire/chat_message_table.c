@@ -125,19 +125,19 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
 
     case SERVICE_REPLICATE_LOGIN:
         return (struct service){"replicate_login", .request = REPLICATION_CHANGES,
-                                .request_optional = BIT(WHOLE)};
+                                .request_optional = BIT(WHOLE) | BIT(LACKED_SEQ)};
     case SERVICE_REPLICATE_CHANNEL:
         return (struct service){"replicate_channel", .request = REPLICATION_CHANGES,
-                                .request_optional = BIT(WHOLE)};
+                                .request_optional = BIT(WHOLE) | BIT(LACKED_SEQ)};
     case SERVICE_REPLICATE_PUBLISH:
         return (struct service){"replicate_publish", .request = REPLICATION_CHANGES,
-                                .request_optional = BIT(WHOLE)};
+                                .request_optional = BIT(WHOLE) | BIT(LACKED_SEQ)};
     case SERVICE_REPLICATE_MESSAGE:
         return (struct service){"replicate_message", .request = REPLICATION_CHANGES,
-                                .request_optional = BIT(WHOLE)};
+                                .request_optional = BIT(WHOLE) | BIT(LACKED_SEQ)};
     case SERVICE_REPLICATE_CHANGES:
         return (struct service){"replicate_changes", .request = REPLICATION_CHANGES,
-                                .request_optional = BIT(WHOLE)};
+                                .request_optional = BIT(WHOLE) | BIT(LACKED_SEQ)};
     case SERVICE_REPLICATE_ASK:
         return (struct service){"replicate_ask", .request = REPLICATION, .request_optional = IDLE};
     case SERVICE_REPLICATE_ANSWER:

@@ -61,6 +61,7 @@ enum field_kind {
     X(AFTER_EPOCH, "after_epoch", FIELD_NUMBER, after_epoch, 0, EPOCH_MAX)                                   \
     X(COUNTED, "counted", FIELD_FLAG, counted, 0, 0)                                                         \
     X(WHOLE, "whole", FIELD_FLAG, whole, 0, 0)                                                               \
+    X(LACKED_SEQ, "lacked_seq", FIELD_NUMBER, lacked_seq, 0, INT64_MAX)                                      \
     X(CHANGES, "changes", FIELD_CHANGES, changes, 0, REPLICATION_CHANGES_MAX)                                \
     X(IDLE_EPOCH, "idle_epoch", FIELD_NUMBER, idle_epoch, 0, EPOCH_MAX)                                      \
     X(IDLE_SEQ, "idle_seq", FIELD_NUMBER, idle_seq, 0, INT64_MAX)                                            \

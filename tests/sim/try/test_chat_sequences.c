@@ -5,7 +5,7 @@
  * 2. A write succeeds as long as some server has always been running. After a total outage, it succeeds once
  *    all servers are back that ran since the last write or change of primary. With QUORUM=majority, it
  *    succeeds whenever a majority is running.
- * 3. When nothing changes, elections stop.
+ * 3. When nothing changes, elections stop, and every server that reaches the primary gets its log.
  * 4. A restart of all servers with the other QUORUM loses nothing. Writes may then need all servers once.
  *    Promise 1 applies to each write by the QUORUM under which it was acknowledged.
  * 5. Every primary refuses a different write with the id of an acknowledged one.
@@ -892,6 +892,7 @@ static void check_known_sequences(void)
         bool is_hasty;
         bool majority; /* at the start */
         const char *steps;
+        size_t fetch_max;
     } known[] = {
         /* A backup returns while no client writes, and takes over. The others must then wait for it. */
         {3, false, false, "-3 w3 -1 +3 -2 w3 -3 +1 +2 w3"},
@@ -943,13 +944,15 @@ static void check_known_sequences(void)
         {3, false, true, "-3 w3 -2 d1 +1 +3 w3 +2 w3"},
         /* A server forgets its promise, and meets the primary that it has helped to replace. */
         {3, false, false, "q3 +1 +2 +3 w3 i1 w3 -2 d3 h3 +3 w3 +2 w3"},
+        /* A replaced primary returns with changes of its own, and has two FETCH messages under way. */
+        {3, true, true, "w3:284 i1:30 -1:289 h3:443 i2:1194 +1:9999 w3", .fetch_max = 1},
     };
 
     tally = (struct tally){};
     for (size_t i = 0; i < COUNT_OF(known); i++) {
         const struct scope *scope = scopes;
         while (scope->servers != known[i].servers || scope->is_hasty != known[i].is_hasty ||
-               scope->majority != known[i].majority) {
+               scope->majority != known[i].majority || scope->fetch_max != known[i].fetch_max) {
             scope++;
         }
         struct sequence sequence = read_steps(scope, STRING_OF(" %s", known[i].steps));

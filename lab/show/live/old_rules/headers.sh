@@ -30,7 +30,7 @@ add_member() {
     fi
 }
 
-# Version 1.8.0 has added delay_ms, version 2.1.0 the chat's modes and its recovery, and version 2.0.0 the rest.
+# Version 1.8.0 has added delay_ms, version 2.1.0 the chat's modes, its recovery and lacked_seq, and version 2.0.0 the rest.
 case $place in
 parte[34]-*/order.h)
     add_member order delay_ms 'uint64_t delay_ms'
@@ -82,6 +82,7 @@ parte5-chat/rules/reader.h)
     add_declarations reader_hear_notice
     ;;
 parte5-chat/rules/replication.h)
+    add_member changes_fields lacked_seq 'int64_t lacked_seq'
     add_member candidate_state has_skipped 'bool has_skipped'
     recovery='bool is_active; uint64_t heard; struct log_end logs[SERVERS_MAX + 1]; int64_t empty_epoch;'
     add_member replication recovery "struct recovery_state { $recovery } recovery"

@@ -15,26 +15,25 @@ static void extend(struct chat *chat, unsigned count, int64_t epoch)
     }
 }
 
-/* Finds a FETCH message among the actions. */
-static bool find_fetch(const struct fixture *f, struct replication_message *fetch)
+/* Appends the primary's answer to each FETCH message among the actions. */
+static void answer_fetches(struct replication *primary, const struct fixture *f,
+                           struct replication_actions *answers)
 {
     for (size_t i = 0; i < f->out.count; i++) {
         if (f->out.items[i].type == REPLICATION_SEND && f->out.items[i].message.type == MESSAGE_FETCH) {
-            *fetch = f->out.items[i].message;
-            return true;
+            replication_answer_fetch(primary, &f->out.items[i].message, answers);
         }
     }
-    return false;
 }
 
 /* Both logs begin with `common` changes. This server then has `surplus` more, and the primary has `others`.
- */
-static void expect_backup_to_converge(struct fixture *f, unsigned common, unsigned surplus, unsigned others)
+ * The primary gets the first FETCH `copies` times, as after a timeout. */
+static void expect_backup_to_converge(struct fixture *f, unsigned common, unsigned surplus, unsigned others,
+                                      unsigned copies)
 {
     struct chat primary_log = {};
     struct replication primary;
     struct replication_actions answers = {};
-    struct replication_message fetch;
     unsigned rounds = 0;
 
     extend(&f->chat, common + surplus, EPOCH);
@@ -48,11 +47,16 @@ static void expect_backup_to_converge(struct fixture *f, unsigned common, unsign
                                             .epoch = LATER_EPOCH,
                                             .seq = chat_last_seq(&primary_log),
                                             .last_epoch = LATER_EPOCH});
-    for (; rounds < ROUNDS_MAX && find_fetch(f, &fetch); rounds++) {
+    for (unsigned i = 0; i < copies; i++) {
+        answer_fetches(&primary, f, &answers);
+    }
+    for (; rounds < ROUNDS_MAX && answers.count > 0; rounds++) {
         clear_actions(f);
-        replication_answer_fetch(&primary, &fetch, &answers);
-        replication_hear(&f->replication, &answers.items[0].message, f->now_ms, &f->out);
+        for (size_t i = 0; i < answers.count; i++) {
+            replication_hear(&f->replication, &answers.items[i].message, f->now_ms, &f->out);
+        }
         replication_actions_free(&answers);
+        answer_fetches(&primary, f, &answers);
     }
 
     if (f->chat.changes.count != primary_log.changes.count || chat_last_epoch(&f->chat) != LATER_EPOCH) {
@@ -63,7 +67,7 @@ static void expect_backup_to_converge(struct fixture *f, unsigned common, unsign
     chat_free(&primary_log);
 }
 
-static void a_diverged_backup_ends_with_the_primarys_log(void **state)
+static void expect_all_lengths_to_converge(void **state, unsigned copies)
 {
     static const unsigned lengths[] = {0, 1, 2, 62, 63, 64, 65, 66, 100, 129, 200, 1000};
     static const unsigned count = COUNT_OF(lengths);
@@ -73,11 +77,23 @@ static void a_diverged_backup_ends_with_the_primarys_log(void **state)
             /* The primary's epoch starts with a change, so it never has 0 others. */
             for (unsigned others = 1; others < count; others++) {
                 (void)setup(state);
-                expect_backup_to_converge(*state, lengths[common], lengths[surplus], lengths[others]);
+                expect_backup_to_converge(*state, lengths[common], lengths[surplus], lengths[others], copies);
                 (void)teardown(state);
             }
         }
     }
 }
 
-UNIT_MAIN(cmocka_unit_test(a_diverged_backup_ends_with_the_primarys_log))
+static void a_diverged_backup_ends_with_the_primarys_log(void **state)
+{
+    expect_all_lengths_to_converge(state, 1);
+}
+
+static void the_search_ends_with_several_fetches_under_way(void **state)
+{
+    expect_all_lengths_to_converge(state, 2);
+    expect_all_lengths_to_converge(state, 3);
+}
+
+UNIT_MAIN(cmocka_unit_test(a_diverged_backup_ends_with_the_primarys_log),
+          cmocka_unit_test(the_search_ends_with_several_fetches_under_way))

@@ -75,6 +75,7 @@ static void assert_message_equal(const struct replication_message *a, const stru
     assert_true(a->changes.after_seq == b->changes.after_seq &&
                 a->changes.after_epoch == b->changes.after_epoch);
     assert_true(a->changes.from_start == b->changes.from_start);
+    assert_true(a->changes.lacked_seq == b->changes.lacked_seq);
     assert_int_equal(a->changes.list.count, b->changes.list.count);
     for (size_t i = 0; i < a->changes.list.count; i++) {
         assert_changes_equal(a->changes.list.items[i], b->changes.list.items[i]);
@@ -105,7 +106,7 @@ static void every_replication_message_survives_a_round_trip(void **state)
                                                  [MESSAGE_PING] = SERVICE_REPLICATE_PING};
     static const struct replication_message own_fields[] = {
         [MESSAGE_ANSWER] = {.answer = {9, true}},
-        [MESSAGE_CHANGES] = {.changes = {.after_seq = 7, .after_epoch = 66}},
+        [MESSAGE_CHANGES] = {.changes = {.after_seq = 7, .after_epoch = 66, .lacked_seq = 9}},
         [MESSAGE_ACK] = {.ack = {8}},
         [MESSAGE_PING] = {.ping = {9, true, 8}}};
 
