@@ -33,6 +33,16 @@ void chat_pause(struct chat_server *server)
     server->paused = true;
 }
 
+/* Stops the server, and empties its disk. */
+void chat_erase(struct chat_server *server)
+{
+    chat_server_crash(server);
+    change_list_free(&server->disk);
+    change_unref(server->idle_set);
+    server->idle_set = nullptr;
+    server->promised = 0;
+}
+
 static void inflict(struct chat_world *world, struct chat_server *server, enum server_fault fault)
 {
     bool is_allowed = chat_tolerates_crash(world) && (fault != FAULT_CUT || may_be_cut(world, server));

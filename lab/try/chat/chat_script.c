@@ -1,11 +1,12 @@
 /* The runs that `lab try parte5` makes. A script has three servers, one client, and one fault at a time. It
- * runs with QUORUM=none, where a mistake in the rules loses a write most easily. */
+ * runs with QUORUM=none, where a mistake in the rules loses a write most easily. Only a script in which
+ * a server loses its disk runs with a majority, because two disks then have each write. */
 #include "lab/try/chat/chat_world.h"
 
 #define SCRIPT_STEPS   7
 #define SCRIPT_SERVERS 3
 
-enum { DO_POST, DO_CRASH, DO_RETURN, DO_POST_AND_CRASH, DO_POST_TWICE, DO_PAUSE, DO_KINDS };
+enum { DO_POST, DO_CRASH, DO_RETURN, DO_POST_AND_CRASH, DO_POST_TWICE, DO_PAUSE, DO_ERASE };
 enum { STAGE_SCENE, STAGE_SCRIPT, STAGE_LEASE_SCRIPT, STAGE_CLOCKS, STAGE_RANDOM };
 
 static void post(struct chat_world *world, const struct chat_server *primary)
@@ -50,6 +51,9 @@ static void take_step(struct chat_world *world, struct cluster_step step)
         chat_server_crash(server);
     } else if (step.kind == DO_PAUSE && chat_server_runs(server)) {
         chat_pause(server);
+    } else if (step.kind == DO_ERASE) {
+        chat_erase(server);
+        RECORD(RECORD_MAIN, _("server%u loses its disk"), server->number);
     } else if (step.kind == DO_RETURN && !chat_server_runs(server)) {
         recorder_scene("start server%u", server->number);
         chat_bring_back(world, server);
@@ -60,16 +64,50 @@ static void take_step(struct chat_world *world, struct cluster_step step)
     chat_run_for(world, CHAT_SETTLE_MS);
 }
 
-/* STAGE_SCENE has only the steps before DO_POST_TWICE, which `lab live` can play. */
+/* STAGE_SCENE has only the steps before DO_POST_TWICE, which `lab live` can play. Only an outage has
+ * DO_ERASE. */
 static void choose_steps(struct cluster_run *run)
 {
     struct random random = {run->seed};
-    unsigned kinds = run->stage == STAGE_SCENE ? DO_POST_TWICE : DO_KINDS;
+    unsigned kinds = run->stage == STAGE_SCENE ? DO_POST_TWICE : DO_ERASE;
 
     for (; run->count < SCRIPT_STEPS; run->count++) {
         run->steps[run->count].kind = (unsigned)random_below(&random, kinds);
         run->steps[run->count].to = (unsigned)random_below(&random, SCRIPT_SERVERS);
     }
+}
+
+static void add_step(struct cluster_run *run, unsigned kind, unsigned to)
+{
+    run->steps[run->count++] = (struct cluster_step){.kind = kind, .to = to};
+}
+
+/* One server misses a post, the others stop, and it returns first. In half of these outages, the next server
+ * to return has lost its disk. Random steps rarely get that far. */
+static void choose_outage(struct cluster_run *run)
+{
+    struct random random = {run->seed};
+    unsigned outdated = (unsigned)random_below(&random, SCRIPT_SERVERS);
+    unsigned next = (outdated + 1) % SCRIPT_SERVERS;
+    unsigned last = (outdated + 2) % SCRIPT_SERVERS;
+    bool erases = random_below(&random, 2) == 0;
+
+    add_step(run, DO_CRASH, outdated);
+    add_step(run, DO_POST, 0);
+    add_step(run, DO_CRASH, last);
+    add_step(run, erases ? DO_ERASE : DO_CRASH, next);
+    add_step(run, DO_RETURN, outdated);
+    add_step(run, DO_RETURN, next);
+}
+
+static bool erases_a_disk(const struct cluster_run *run)
+{
+    for (size_t i = 0; i < run->count; i++) {
+        if (run->steps[i].kind == DO_ERASE) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Every script begins with these two requests. The trace shows them as one line. */
@@ -89,17 +127,22 @@ static void log_in_and_create_channel(struct chat_world *world, bool recorded)
 static void run_script(struct cluster_run *run)
 {
     static struct chat_world world;
+    bool is_outage = run->stage == STAGE_SCRIPT && run->seed % 3 == 0;
+
+    if (!run->replays && is_outage) {
+        choose_outage(run);
+    } else if (!run->replays) {
+        choose_steps(run);
+    }
     const struct chat_options options = {.seed = run->seed,
                                          .variant = run->variant,
                                          .servers = SCRIPT_SERVERS,
                                          .calm = true,
                                          .scripted = true,
+                                         .majority = erases_a_disk(run),
                                          .leased = run->stage == STAGE_LEASE_SCRIPT};
     bool recorded = recorder.on;
 
-    if (!run->replays) {
-        choose_steps(run);
-    }
     chat_world_begin(&world, &options);
     log_in_and_create_channel(&world, recorded);
     for (size_t i = 0; i < run->count && !recorder.failed; i++) {
@@ -146,7 +189,7 @@ static unsigned run_chat(struct cluster_run *run)
 
 const struct cluster_engine parte5_engine = {.run = run_chat,
                                              .runs = {[STAGE_SCENE] = 150,
-                                                      [STAGE_SCRIPT] = 100,
+                                                      [STAGE_SCRIPT] = 150,
                                                       [STAGE_LEASE_SCRIPT] = 150,
                                                       [STAGE_CLOCKS] = 500,
                                                       [STAGE_RANDOM] = 400},

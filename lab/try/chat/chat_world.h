@@ -279,6 +279,7 @@ void chat_handle(struct chat_world *world, struct chat_event *event);
 
 /* chat_faults.c */
 void chat_pause(struct chat_server *server);
+void chat_erase(struct chat_server *server);
 void chat_cause_fault(struct chat_world *world);
 void chat_stall(struct chat_world *world);
 void chat_bring_back(struct chat_world *world, struct chat_server *server);

@@ -565,15 +565,6 @@ static void switch_quorum(void)
     }
 }
 
-static void erase(struct chat_server *server)
-{
-    chat_server_crash(server);
-    change_list_free(&server->disk);
-    change_unref(server->idle_set);
-    server->idle_set = nullptr;
-    server->promised = 0;
-}
-
 static void run_until_takeover(void)
 {
     uint64_t end_ms = world.now_ms + settle_ms();
@@ -625,7 +616,7 @@ static void take_step(const struct sequence *sequence, unsigned index)
         }
         chat_server_crash(server);
     } else if (step.kind == ERASE) {
-        erase(server);
+        chat_erase(server);
     } else if (step.kind == START) {
         start(server);
     } else if (step.kind == PAUSE) {
