@@ -3,6 +3,6 @@
 #ifndef ORDEM_VERSION_H
 #define ORDEM_VERSION_H
 
-#define ORDEM_VERSION "2.1.0"
+#define ORDEM_VERSION "2.2.0"
 
 #endif
