@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ordem import ROOT, program, scratch_folder, wait_until
 from ports import reserved_port
-from released import lab_in, saved
+from released import for_each_release, lab_in, saved
 from tap import main
 
 
@@ -330,8 +330,9 @@ def long_a_points_file_of_1_4_pays_for_economy_at_each_full_level():
 
 
 # No sanitizer: short programs are linked with the libraries of the plain build.
-def long_a_class_of_short_programs_keeps_its_grades():
-    with saved(".", "2821ba57") as folder:
+@for_each_release(["2821ba57", "f46ca590"])
+def long_a_class_of_short_programs_keeps_its_grades(commit):
+    with saved(".", commit) as folder:
         done = lab_in(folder, *"grade parte3 class --short --level catch-up --out grades".split())
         assert done.returncode == 0, done
         assert grades_in(f"{folder}/grades", "name", "points") == [("ana", "1"), ("beto", "0")]

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""The names of a release stay: those of levels, guarantees, columns of grades and keys of JSON.
+"""The names in the manual of the last release stay: those of levels, guarantees, columns of grades and keys of JSON.
 
 Scripts and points files use them. course/tests/released/names.txt lists them, in lines such as
-"guarantees of raft at elects: elects no-error". To add the names of a release, run this at its commit:
+"guarantees of raft at elects: elects no-error". To list the names of a new release, run this at its commit,
+and delete the names that its manual lacks:
 
-    ADD_NAMES=yes make test ONLY=released_names
+    LIST_NAMES=yes make test ONLY=released_names
 
 No sanitizer: other tests run the same commands.
 """
@@ -23,7 +24,7 @@ from ordem import LIMIT, ROOT, program, scratch_folder
 from tap import main
 
 NAMES = Path(ROOT, "course/tests/released/names.txt")
-HEAD = "# The names of all releases since 1.4.0. test_released_names.py checks and extends this list.\n"
+HEAD = "# The names in the manual of the last release. test_released_names.py checks this list.\n"
 LAB = program("lab")
 EXERCISES = Path(ROOT, "exercises")
 SKELETON = EXERCISES / "mutual-exclusion/skeleton/mutex.py"
@@ -100,7 +101,7 @@ def names_of_grades(folder):
     for name in "grades.csv", "moodle.csv":
         with Path(folder, "grades", name).open(encoding="utf-8-sig", newline="") as table:
             names[f"columns of {name}"] = {column.replace(" ", "_") for column in next(csv.reader(table))}
-    for name in "class.json", "pages/ana/results.json", "pages/ana/classroom.json":
+    for name in "pages/ana/results.json", "pages/ana/classroom.json":
         names[f"keys of {name}"] = set(paths_in(json.loads(Path(folder, "grades", name).read_text())))
     return names
 
@@ -110,19 +111,17 @@ def read_list():
     return {subject: set(names.split()) for subject, _, names in lines}
 
 
-def add_to_list(found):
-    known = read_list()
-    merged = {subject: known.get(subject, set()) | found.get(subject, set()) for subject in known | found}
+def write_list(found):
     NAMES.write_text(
-        HEAD + "".join(f"{subject}: {' '.join(sorted(merged[subject]))}\n" for subject in sorted(merged))
+        HEAD + "".join(f"{subject}: {' '.join(sorted(found[subject]))}\n" for subject in sorted(found))
     )
 
 
 def test_levels_guarantees_columns_and_keys_keep_their_released_names():
     with scratch_folder() as folder:
         found = names_of_exercises(folder) | names_of_verdicts(folder) | names_of_grades(folder)
-    if os.environ.get("ADD_NAMES"):
-        add_to_list(found)
+    if os.environ.get("LIST_NAMES"):
+        write_list(found)
 
     lost = {subject: names - found.get(subject, set()) for subject, names in read_list().items()}
     assert lost and not any(lost.values()), {subject: names for subject, names in lost.items() if names}
