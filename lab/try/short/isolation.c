@@ -9,8 +9,11 @@
 #include <linux/filter.h>
 #include <linux/landlock.h>
 #include <linux/seccomp.h>
+#include <sched.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdlib.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -58,7 +61,7 @@ static void allow_reading_except(int rules, const char *hidden)
     }
 }
 
-static void restrict_files(const char *folders)
+static bool restrict_with_landlock(const char *folders)
 {
     /* Without this right of the second version, a process cannot move a file between its own subfolders. */
     bool can_refer = syscall(SYS_landlock_create_ruleset, nullptr, 0, LANDLOCK_CREATE_RULESET_VERSION) >= 2;
@@ -66,13 +69,41 @@ static void restrict_files(const char *folders)
     int rules = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
 
     if (rules < 0) {
-        return;
+        return false;
     }
     allow_reading_except(rules, folders);
     allow(rules, "/dev/null", READING | LANDLOCK_ACCESS_FS_WRITE_FILE);
     allow(rules, ".", handled.handled_access_fs);
-    syscall(SYS_landlock_restrict_self, rules, 0);
+    bool is_restricted = syscall(SYS_landlock_restrict_self, rules, 0) == 0;
     close(rules);
+    return is_restricted;
+}
+
+/* ---- files, without Landlock: namespaces ---- */
+
+/* The argument of mount_setattr, which glibc declares only since 2.36. */
+struct mount_change {
+    uint64_t set, clear, propagation, user_namespace;
+};
+
+#define READ_ONLY    0x1    /* MOUNT_ATTR_RDONLY */
+#define ALL_BELOW_IT 0x8000 /* AT_RECURSIVE */
+
+static bool change_mount(const char *path, unsigned flags, struct mount_change change)
+{
+    return syscall(SYS_mount_setattr, AT_FDCWD, path, flags, &change, sizeof change) == 0;
+}
+
+/* The current folder covers `folders`, and all other mounts become read-only. The new user namespace denies
+ * ptrace and /proc/PID/cwd. It maps no user, so execv takes away the right to change these mounts. */
+static bool restrict_with_namespaces(const char *folders)
+{
+    if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0 || mount(".", folders, nullptr, MS_BIND, nullptr) != 0 ||
+        chdir(folders) != 0) {
+        return false;
+    }
+    return change_mount("/", ALL_BELOW_IT, (struct mount_change){.set = READ_ONLY}) &&
+           change_mount(folders, 0, (struct mount_change){.clear = READ_ONLY});
 }
 
 /* ---- memory and queues that are not files: seccomp ---- */
@@ -81,7 +112,7 @@ static void restrict_files(const char *folders)
     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##call, 0, 1),                                                   \
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM)
 
-static void restrict_calls(void)
+static bool restrict_calls(void)
 {
     struct sock_filter filter[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
                                    DENY(shmget),
@@ -93,12 +124,20 @@ static void restrict_calls(void)
                                    DENY(add_key),
                                    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
 
-    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){COUNT_OF(filter), filter});
+    return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){COUNT_OF(filter), filter}) == 0;
 }
 
-void isolation_enter(const char *folders)
+bool isolation_enter(const char *folders)
 {
-    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); /* both mechanisms demand it */
-    restrict_files(folders);
-    restrict_calls();
+    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); /* Landlock and seccomp demand it */
+    bool has_own_files = restrict_with_landlock(folders) || restrict_with_namespaces(folders);
+
+    return restrict_calls() && has_own_files;
+}
+
+void isolation_probe_if_asked(int argc, char **argv)
+{
+    if (argc == 3 && strcmp(argv[1], ISOLATION_PROBE) == 0) {
+        exit(chdir(argv[2]) == 0 && isolation_enter(argv[2]) ? EXIT_SUCCESS : EXIT_FAILURE);
+    }
 }
