@@ -14,6 +14,7 @@ import urllib.request
 
 from containers import (
     ENTER,
+    PROJECT,
     ROOT,
     Composition,
     Terminal,
@@ -24,6 +25,7 @@ from containers import (
     main,
     other_user,
     plain,
+    run,
 )
 from ordem import HAS_COURSE
 
@@ -280,29 +282,80 @@ def core_story():
             part.remove()
 
 
-def dev_container_story():
-    """Builds the image of .devcontainer/ and runs commands in it. Skips its features: they need an editor."""
-    settings = json.loads((ROOT / ".devcontainer/devcontainer.json").read_text())
-    with fresh_clone(1000 if os.geteuid() == 0 else None) as folder:
-        service = {
-            "build": settings["build"] | {"dockerfile": "common/lab.Dockerfile"},
-            "user": settings["remoteUser"] if os.geteuid() == 0 else str(os.geteuid()),
-            "volumes": ["..:/workspaces/ordem"],
-            "working_dir": "/workspaces/ordem",
-            "network_mode": "none",
-        }
-        (folder / ".devcontainer/test.json").write_text(json.dumps({"services": {"dev": service}}))
-        container = Composition(folder / ".devcontainer", [], "test.json")
-        lines = [settings["updateContentCommand"], "build/lab run parte3 --ops 30 --expect total"]
-        lines += [f"build/lab try mutual-exclusion {file}" for file in SOLUTIONS]
+class DevContainer:
+    """Does with devcontainer.json what an editor does. It refuses a setting that it would have to ignore."""
 
+    APPLIED = {"build", "runArgs", "mounts", "remoteUser", "updateContentCommand", "postStartCommand"}
+    FOR_THE_EDITOR = {"name", "remoteEnv", "forwardPorts", "portsAttributes", "customizations"}
+
+    def __init__(self, clone):
+        self.clone = clone
+        self.name = f"{PROJECT}-dev"
+        text = (clone / ".devcontainer/devcontainer.json").read_text()
+        self.settings = json.loads(text.replace("${devcontainerId}", self.name))
+        assert self.settings.keys() == self.APPLIED | self.FOR_THE_EDITOR, self.settings.keys()
+
+    def build(self):
+        folder, build = self.clone / ".devcontainer", self.settings["build"]
+        assert build.keys() == {"dockerfile", "context", "target"}, build
+        options = f"--file={folder / build['dockerfile']}", f"--target={build['target']}"
+        return run("docker", "build", *options, f"--tag={self.name}", folder / build["context"], timeout=3600)
+
+    def start(self):
+        options = self.settings["runArgs"] + [f"--mount={mount}" for mount in self.settings["mounts"]]
+        options += [f"--volume={self.clone}:/workspaces/ordem", "--workdir=/workspaces/ordem"]
+        return run(
+            "docker", "run", "--detach", f"--name={self.name}", *options, self.name, "sleep", "infinity"
+        )
+
+    def give_its_user_the_owners_id(self):
+        owner = self.clone.stat().st_uid
+        run("docker", "exec", self.name, "usermod", f"--uid={owner}", self.settings["remoteUser"])
+
+    def restart(self):
+        return run("docker", "restart", self.name)
+
+    def type(self, *lines):
+        user = self.settings["remoteUser"]
+        return run("docker", "exec", f"--user={user}", self.name, "sh", "-ec", "\n".join(lines), timeout=3600)
+
+    def remove(self):
+        run("docker", "rm", "--force", self.name)
+        run("docker", "volume", "rm", f"ordem-docker-{self.name}")
+        run("docker", "image", "rm", self.name)
+
+
+def succeeds(name, result):
+    status, output = result
+    return check(name, status == 0, output[-4000:])
+
+
+def check_its_docker(container):
+    """The inner Docker may reach no registry, so its image holds only a static program."""
+    start = container.settings["postStartCommand"]
+    create = "tar -C /usr/bin -c tini-static | docker import - probe"
+    use = "docker run --rm --pids-limit=10 probe /tini-static --version"
+    plugins = "docker buildx version", "docker compose -f parte3-sequencer/docker-compose.yml config --quiet"
+    succeeds("its user runs a container, and has Compose", container.type(start, create, use, *plugins))
+    container.restart()
+    succeeds("after a restart, its Docker still has that image", container.type(start, start, use))
+
+
+def check_its_compilers(container):
+    lines = [container.settings["updateContentCommand"], "build/lab run parte3 --ops 30 --expect total"]
+    lines += [f"build/lab try mutual-exclusion {file}" for file in SOLUTIONS]
+    succeeds("it runs a part and all four languages", container.type(*lines))
+
+
+def dev_container_story():
+    with fresh_clone(other_user()) as folder:
+        container = DevContainer(folder)
         try:
-            status, output = container.compose("run", "--rm", "-T", "dev", "sh", "-ec", "\n".join(lines))
-            check(
-                "the dev container builds, and runs a part and all four languages",
-                status == 0,
-                output[-4000:],
-            )
+            if succeeds("the dev container builds", container.build()):
+                succeeds("it starts", container.start())
+                container.give_its_user_the_owners_id()
+                check_its_docker(container)
+                check_its_compilers(container)
         finally:
             container.remove()
 
