@@ -18,8 +18,7 @@ x-broker-environment: &broker-environment
   RABBITMQ_CTL_ERL_ARGS: -setcookie ordem
 
 x-further-broker: &further-broker
-  image: docker.io/library/rabbitmq:4.3-management
-  extends: {file: ../common/group.yml, service: broker} # adds a health check, and hides its log
+  extends: {file: ../common/group.yml, service: broker} # RabbitMQ's image, with a health check
   environment: *broker-environment
 
 x-tool: &tool # the commands that it suggests must name this project's file
