@@ -74,6 +74,17 @@ bool run_find_above(const char *path, char *folder, size_t size)
     return getcwd(folder, size) != nullptr && go_up_to(path, folder);
 }
 
+const char *run_relative_path(const char *path)
+{
+    char here[PATH_MAX];
+    struct text rest = text_of(path);
+
+    if (getcwd(here, sizeof here) != nullptr) {
+        (void)text_skip(&rest, PATH_OF("%s/", here));
+    }
+    return rest.bytes;
+}
+
 bool run_find_sources(char *sources, size_t size)
 {
     if (run_program_folder(sources, size, nullptr) == 0 && go_up_to(SOURCES_MARK, sources)) {

@@ -19,6 +19,9 @@ int run_find_program(const struct part_plan *plan, char *out, size_t size, struc
 /* Finds the nearest folder that contains `path`: the working directory, or one above it. */
 bool run_find_above(const char *path, char *folder, size_t size);
 
+/* The end of an absolute path, if that names the file from the working directory; else the whole path. */
+const char *run_relative_path(const char *path);
+
 /* Finds the top of the sources, above this program or above the working directory. */
 bool run_find_sources(char *sources, size_t size);
 

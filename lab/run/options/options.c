@@ -637,12 +637,8 @@ static int complete_run(struct lab_options *options, const char *part, struct er
 {
     struct run_options *run = &options->run;
     const struct part_plan *plan = part_plan_find(part);
-    bool own_broker = plan != nullptr && plan->has_broker && config_text("AMQP_URL", nullptr) == nullptr;
+    bool own_broker = plan->has_broker && config_text("AMQP_URL", nullptr) == nullptr;
 
-    if (plan == nullptr) {
-        return error_set(error, ERROR_CONFIG, "\"%.60s\" is not a part; choose one of %s", part,
-                         part_plan_names());
-    }
     if (check_programs(run, plan, error) != 0) {
         return ERROR_CONFIG;
     }
@@ -688,6 +684,30 @@ static int complete_run(struct lab_options *options, const char *part, struct er
         adapt_to_faults(options);
     }
     return 0;
+}
+
+/* Finds the program that `run` or `play` means. The --rule of `play` is always a short program. */
+static int complete_program(struct lab_options *options, struct error *error)
+{
+    struct run_options *run = &options->run;
+    struct program_choice *choice = &options->program;
+    bool plays_file = is_command(options, "play") && run->rule != nullptr;
+    const struct program_request request = {options->files[0], run->rule,
+                                            .has_command = run->program_count > 0,
+                                            .wants_short = run->is_short || plays_file};
+    bool is_found = options->file_count <= 1 && program_choose(request, choice);
+
+    if (!is_found && options->file_count == 1) {
+        return error_set(error, ERROR_CONFIG, "\"%.60s\" is not a part; choose one of %s", request.word,
+                         part_plan_names());
+    }
+    if (!is_found) {
+        return error_set(error, ERROR_CONFIG, "lab %s needs one part: %s", options->command,
+                         part_plan_names());
+    }
+    run->is_short = choice->is_short;
+    run->rule = program_choice_file(choice);
+    return complete_run(options, choice->plan->name, error);
 }
 
 /* Loads the options of an earlier run, except --out, --rule and --program. */
@@ -813,7 +833,6 @@ static int read_arguments(struct lab_options *options, struct error *error)
     if (rule != nullptr && is_command(options, "demo") && access(rule, R_OK) != 0) {
         return error_set_errno(error, ERROR_FILE, errno, "%s cannot be read", rule);
     }
-    options->run.is_short |= rule != nullptr && (is_command(options, "play") || short_source_is(rule));
     if (count > 0 && is_command(options, "broker")) {
         return error_set(error, ERROR_CONFIG, "lab %s does not accept \"%.60s\"", options->command,
                          options->files[0]);
@@ -831,12 +850,9 @@ static int read_arguments(struct lab_options *options, struct error *error)
         return complete_again(options, count, error);
     }
     if (is_command(options, "run play")) {
-        if (count != 1) {
-            return error_set(error, ERROR_CONFIG, "lab %s needs one part: %s", options->command,
-                             part_plan_names());
-        }
-        return complete_run(options, options->files[0], error);
+        return complete_program(options, error);
     }
+    options->run.is_short |= rule != nullptr && short_source_is(rule);
     if (is_command(options, "demo") && survey_demo(options, error) != 0) {
         return error->code;
     }

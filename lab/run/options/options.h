@@ -3,6 +3,7 @@
 #ifndef ORDEM_OPTIONS_H
 #define ORDEM_OPTIONS_H
 
+#include "lab/base/plan/program_choice.h"
 #include "lab/base/plan/run_options.h"
 #include "lab/judge/judge.h"
 
@@ -24,6 +25,7 @@ struct lab_options {
     bool expected[GUARANTEE_COUNT];     /* --expect */
     const char *killed[KILLED_MAX + 1]; /* ends with nullptr */
     struct run_options run;
+    struct program_choice program; /* of `run` and `play`; `run.rule` may point into it */
     struct demo_sizes sizes;
     unsigned seeds; /* 0: the default */
     bool quick, allows_slow, has_intro;

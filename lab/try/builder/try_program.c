@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"
+#include "lab/base/plan/run_programs.h"
 #include "lab/base/plan/short_program.h"
 #include "lab/base/rule/rule_program.h"
 #include "lab/base/rule/rule_source.h"
@@ -162,17 +163,12 @@ static int check_files(const char *rule, struct error *error)
 
 /* ---- the whole program ---- */
 
-/* The compiler's errors name a file below the current folder
- * by its relative path. */
+/* The compiler's errors name a file below the current folder by its relative path. */
 static int build_short(const struct task *task, struct rule_choice choice, const char *rule,
                        const char *program, struct error *error)
 {
-    char here[PATH_MAX];
-    struct text relative = text_of(rule);
-
-    if (choice.file == nullptr && getcwd(here, sizeof here) != nullptr &&
-        text_skip(&relative, PATH_OF("%s/", here))) {
-        rule = relative.bytes;
+    if (choice.file == nullptr) {
+        rule = run_relative_path(rule);
     }
     if (short_source_check(rule, task->name, error) != 0) {
         return ERROR_CONFIG;

@@ -11,6 +11,7 @@
 
 #define TRY_COPY_VARIABLE     "ORDEM_RULE_COPY" /* the folder of rule_copy.h; unset without one */
 #define TRY_LAB_VARIABLE      "ORDEM_LAB"       /* the lab that started this program, as the user typed it */
+#define TRY_WORDS_VARIABLE    "ORDEM_TRY_WORDS" /* `lab try` and its program; a short one needs --level */
 #define TRY_FILE_VARIABLE     "ORDEM_RULE_FILE" /* the full path of a rule in C; unset for other languages */
 #define TRY_EXPECT_VARIABLE   "ORDEM_EXPECT"    /* the value of --expect */
 #define TRY_UNEDITED_VARIABLE "ORDEM_UNEDITED"  /* set if the short program is the one that Ordem ships */

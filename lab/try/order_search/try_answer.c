@@ -122,17 +122,13 @@ static void print_commands(struct search *search, unsigned finding, struct scree
     const char *lab = getenv(TRY_LAB_VARIABLE);
     bool own_rule = strcmp(search->rule, search->task->own_rule) == 0;
     const char *program = getenv(TRY_FILE_VARIABLE) == nullptr ? getenv(RULE_PROGRAM_VARIABLE) : nullptr;
-    bool is_command = program != nullptr && strcmp(program, search->rule) == 0;
     FILE *out = screen->out;
 
     if (lab == nullptr) { /* lab grade has started this program, and deletes the saved runs */
         return;
     }
     fputs(_("\n  Again, with every step and what the rule prints:\n"), out);
-    fprintf(out, "    %s try %s --again %s", lab, search->task->name, finding_name(finding));
-    if (!own_rule) {
-        try_print_argument(out, is_command ? "--program" : "--rule", search->rule);
-    }
+    fprintf(out, "    %s --again %s", getenv(TRY_WORDS_VARIABLE), finding_name(finding));
     screen->details.start = screen_offset(screen);
     if (is_guarantee(finding)) {
         fprintf(out, "%s    %s", _("\n  As a diagram, in a browser:\n"), lab);

@@ -17,7 +17,7 @@ static const char *find_source(const struct task *task, char path[PATH_MAX])
     if (task->is_installed && run_find_above(task_relative_rule(task), folder, sizeof folder)) {
         return path_format(path, "%s/%s", folder, task_relative_rule(task));
     }
-    return task_shown_rule(task);
+    return run_relative_path(task->own_rule);
 }
 
 int short_build(struct run_options *run, const char *folder, char program[PATH_MAX], struct error *error)
