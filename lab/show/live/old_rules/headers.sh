@@ -15,6 +15,7 @@ add_declarations() {
             printf '\n#pragma once\n' >>"$file"
             sed -nE "/^static inline .*\\b$name\\(/,/^\\}/p
                 /^\\w.*\\b$name\\(.*;/p
+                /^static /! { /^\\w.*\\b$name\\(.*,\$/,/;/p; }
                 /^enum $name \\{/,/^\\};/p
                 /^#define $name /p" "$place" >>"$file"
         fi
@@ -30,7 +31,6 @@ add_member() {
     fi
 }
 
-# Version 1.8.0 has added delay_ms, version 2.1.0 the chat's modes, its recovery and lacked_seq, and version 2.0.0 the rest.
 case $place in
 parte[34]-*/order.h)
     add_member order delay_ms 'uint64_t delay_ms'
@@ -70,6 +70,9 @@ parte4-leader/recovery/update_log.h)
     add_member update_log group 'int64_t group; char folder[PATH_MAX]'
     add_declarations update_log_keep
     ;;
+parte5-chat/rules/candidacy.h)
+    add_member candidacy defers 'bool defers'
+    ;;
 parte5-chat/rules/change.h)
     add_member change majority 'bool majority'
     add_declarations change_writes_same
@@ -85,13 +88,24 @@ parte5-chat/rules/replication.h)
     add_member changes_fields lacked_seq 'int64_t lacked_seq'
     add_member candidate_state has_skipped 'bool has_skipped'
     recovery='bool is_active; uint64_t heard; struct log_end logs[SERVERS_MAX + 1]; int64_t empty_epoch;'
-    add_member replication recovery "struct recovery_state { $recovery } recovery"
+    folders='bool has_promise, needs_generation; uint64_t given_up'
+    add_member recovery_state given_up "$folders"
+    add_member replication recovery "struct recovery_state { $recovery $folders; } recovery"
+    sed -i -E '1s,^,#include "parte5-chat/rules/membership.h"\n,
+        /^enum replication_action_type \{/,/^\};/ s/\bREPLICATION_SEND,/& REPLICATION_GENERATION, REPLICATION_MEMBERSHIP,/' "$file"
+    add_member ping_fields list_digest 'int64_t list_digest'
+    add_member replication_message receiver_generation 'int64_t generation, receiver_generation'
+    add_member replication_action generation 'int64_t generation'
+    add_member replication_options membership \
+        'int64_t generations[SERVERS_MAX + 1], list_digest; enum membership_change membership'
+    add_member replication has_new_list 'int64_t generation, latest_generations[SERVERS_MAX + 1]; bool has_new_list'
     add_declarations replication_mode replication_needs_majority replication_is_quorum replication_lacks_majority \
-        replication_recovery_needs
+        replication_recovery_needs replication_joins_a_chat
     ;;
 parte5-chat/rules/replication_parts.h)
     add_declarations needs_all_servers replication_find_server replication_log_end log_end_is_further replication_needed \
         replication_note_peer replication_must_abstain replication_end_recovery replication_check_recovery \
-        replication_recover_without replication_tick_recovery
+        replication_recover_without replication_tick_recovery replication_has_promise replication_store_list \
+        replication_compare_folders replication_take_generation replication_store_own_generation
     ;;
 esac
