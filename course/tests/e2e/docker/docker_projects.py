@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A student with only Docker does the six projects of docs/projects.md, and a teacher grades one of them.
+"""A student with only Docker does the nine projects of docs/projects.md, and a teacher grades one of them.
 
 The test takes the folders and the commands from that page.
 The student's edits are the models of course/repairs/.
@@ -29,7 +29,7 @@ class Section:
 
     def __init__(self, heading):
         self.text = re.search(rf"^## {heading}.*?(?=^## |\Z)", PAGE, re.M | re.S)[0]
-        self.blocks = re.findall(r"^```sh\n(.*)\n```$", self.text, re.M)
+        self.commands = re.findall(r"^docker compose .*", self.text, re.M)
 
     def quote(self, words):
         """Returns the words, which the section must have as code."""
@@ -80,7 +80,8 @@ class Project(ShortProject):
 
     def check_level(self, line, sign):
         status, output = self.type(line)
-        is_right = status == (0 if sign == "✓" else 1) and sign_of(line.split()[-1], output) == sign
+        level = os.path.basename(line.split()[-1])
+        is_right = status == (0 if sign == "✓" else 1) and sign_of(level, output) == sign
         self.check(f"{line}: {sign}", is_right, status)
 
     def check_screen(self, claim, pattern):
@@ -116,7 +117,7 @@ def shows(terminal, text):
 
 def a_new_command(clone):
     with Project(clone, 1) as project:
-        (experiment,) = project.section.blocks
+        (experiment,) = project.section.commands
         status, output = project.type(experiment)
         is_refused = status != 0 and "no node took the command INCR" in output
         project.check("the unedited program lacks INCR", is_refused, status)
@@ -136,30 +137,31 @@ def a_new_command(clone):
                     project.check_screen(f"the guide's table says {cell}", row)
 
 
-def gains_guarantees(project, *guarantees):
-    experiment, test = (line.replace("parte1", project.part.split("-")[0]) for line in project.section.blocks)
-    project.check_signs(experiment, "✗", guarantees)
-    project.check_level(test, "✗")
-    with project.solved(test.split()[-1]):
-        project.check_level(test, "✓")
-        project.check_signs(experiment, "✓", guarantees)
+def passes_its_level(project, model):
+    """The project's commands get ✗ before the edit, and ✓ after it."""
+    for line in project.section.commands:
+        project.check_level(line, "✗")
+    with project.solved(model):
+        for line in project.section.commands:
+            project.check_level(line, "✓")
 
 
 def reliable_multicast(clone):
     with Project(clone, 2) as project:
-        gains_guarantees(project, "delivery", "no duplicates")
+        passes_its_level(project, "reliable")
 
 
 def fifo_order(clone):
     with Project(clone, 3) as project:
-        gains_guarantees(project, "FIFO per sender")
+        passes_its_level(project, "fifo")
 
 
 def causal_order(clone):
     with Project(clone, 4) as project:
-        gains_guarantees(project, "causal order")
+        passes_its_level(project, "causal")
         with project.solved("fifo"):
-            project.check_signs(project.section.blocks[0], "✗", ["causal order"])
+            for line in project.section.commands:
+                project.check_level(line, "✗")
         with project.solved("causal"):
             sign = project.race(project.quote("docker compose up"))
             project.check("the replicas still disagree", sign == "✗", project.up.text())
@@ -167,7 +169,7 @@ def causal_order(clone):
             project.check("a delivery shows its vector clock", has_clock, project.up.text())
 
     with Project(clone, 4, "parte2-multipub/short") as project:
-        gains_guarantees(project, "causal order")
+        passes_its_level(project, "causal")
 
 
 def another_node(clone):
@@ -179,7 +181,7 @@ def another_node(clone):
         project.check("the table has three columns", columns() == ["node1", "node2", "node3"], columns())
 
         with project.solved("node"):
-            assert project.section.blocks == [f"{COMPOSE} up -d"]
+            assert project.section.commands == [f"{COMPOSE} up -d"]
             project.race_again()
             agrees = project.last_table().endswith(project.quote("✓ the replicas agree on x"))
             project.check(
@@ -221,17 +223,43 @@ def a_pause_breaks_it(project):
 
 def a_follower_takes_over(clone):
     with Project(clone, 6) as project:
-        (test,) = project.section.blocks
+        passes_its_level(project, "takeover")
         screen = answer_after_the_kill(project, lambda: None)
         project.check("the unedited follower refuses a write", "Only the leader" in screen, screen)
-        project.check_level(test, "✗")
 
         with project.solved("takeover"):
-            project.check_level(test, "✓")
             screen = answer_after_the_kill(project, lambda: project.sees(FOLLOWER_LEADS))
             project.check("the new leader accepts a write", 'deliver #1 SET x="1"' in screen, screen)
             project.check_screen("the other survivor delivers it", r'follower2 deliver #1 SET x="1"')
             a_pause_breaks_it(project)
+
+
+def total_order_without_a_sequencer(clone):
+    with Project(clone, 7) as project:
+        passes_its_level(project, "order")
+
+
+def last_writer_wins(clone):
+    with Project(clone, 8) as project:
+        passes_its_level(project, "last-writer")
+        with project.solved("last-writer"):
+            project.race(project.quote("docker compose up"))
+            agrees = project.last_table().endswith(project.quote("✓ the replicas agree on x"))
+            project.check("the replicas agree", agrees, project.up.text())
+
+
+def a_bank(clone):
+    with Project(clone, 9) as project:
+        passes_its_level(project, "bank")
+        with project.solved("bank"):
+            project.race(project.quote("docker compose up"))
+            with project.attached(project.quote("docker compose attach node1")) as node:
+                for command in "SET ana 100", "TRANSFER ana bia 80", "TRANSFER ana bia 80":
+                    node.type(project.quote(command))
+                for cell in "ana is 20", "bia is 80":
+                    row = rf"^guide-1 +\|( +{project.quote(cell)}){{3}}$"
+                    project.check_screen(f"the guide's table says {cell}", row)
+            comment(project.up.text())
 
 
 # ---- the teacher ----
@@ -240,7 +268,7 @@ def a_follower_takes_over(clone):
 def grade_a_class(clone):
     """Only ana has solved the level `causal`: bia has solved `fifo`, and caio has edited nothing."""
     section = Section("Grade a class")
-    line = re.search(r"^\| causal order \| `(.*)`", section.text, re.M)[1]
+    line = section.commands[0]
     edits = {
         "ana": solved(clone, "parte1.causal"),
         "bia": solved(clone, "parte1.fifo"),
@@ -273,6 +301,9 @@ def story():
         "4": causal_order,
         "5": another_node,
         "6": a_follower_takes_over,
+        "7": total_order_without_a_sequencer,
+        "8": last_writer_wins,
+        "9": a_bank,
         "grade": grade_a_class,
     }
     chosen = os.environ["PROJECTS"].split(",") if os.environ.get("PROJECTS") else chapters

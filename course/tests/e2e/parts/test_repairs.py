@@ -2,7 +2,8 @@
 """Tests the repairs and projects of the short programs: the models in course/repairs/, and tests/repairs/.
 
 The name of a patch is PART.LEVEL, for a model, or PART.LEVEL.right-WHAT or PART.LEVEL.wrong-WHAT. A patch
-whose first line begins with "After the model" applies to the result of that task's model."""
+whose first line begins with "After the model" applies to the result of that task's model. LEVEL is built in,
+or the name of a file in examples/levels/."""
 
 import json
 import os
@@ -25,15 +26,16 @@ MODELS = sorted(set(Path(ROOT, "course/repairs").glob("*.patch")) - set(WITHOUT_
 OTHERS = sorted(Path(ROOT, "course/tests/repairs").glob("*.patch"))
 FIRST_LEVEL = {"parte3": "order", "parte4": "order", "paxos": "order", "parte5": "crash"}
 
-# For each level of docs/projects.md: the options of its experiment with `lab run`, and the
-# guarantees that it gains.
-PROJECTS = {
-    ("parte1", "reliable"): ("--loss 0.2 --duplicate 0.2", ["delivery", "no_duplicates"]),
-    ("parte1", "fifo"): ("--delay 0-300ms", ["fifo"]),
-    ("parte1", "causal"): ("--race", ["causal_order"]),
-    ("parte2", "causal"): ("--race", ["causal_order"]),
-    ("parte4", "takeover"): ("--kill leader@1s --ops 20 --rate 4", ["delivery", "total_order"]),
-}
+# The built-in levels of docs/projects.md.
+PROJECTS = [
+    ("parte1", "reliable"),
+    ("parte1", "fifo"),
+    ("parte1", "causal"),
+    ("parte2", "causal"),
+    ("parte2", "order"),
+    ("parte4", "takeover"),
+]
+FILES = [("parte1", "counter"), ("parte2", "last-writer"), ("parte3", "bank")]
 
 
 def task_of(patch):
@@ -70,31 +72,34 @@ def compile_all(patches):
 
 # No sanitizer: it runs only the compiler
 def test_each_patch_applies_and_compiles_without_warnings():
-    assert sorted(map(task_of, MODELS)) == sorted([*TASKS, *PROJECTS])
+    assert sorted(map(task_of, MODELS)) == sorted([*TASKS, *PROJECTS, *FILES])
     compile_all([*MODELS, *OTHERS, model_of("parte3", "command")])
     subprocess.run(["git", "apply", "--check", model_of("parte3", "node")], cwd=ROOT, check=True)
 
 
 def test_each_task_has_another_right_repair_and_two_mistakes():
-    for task in [*TASKS, *PROJECTS]:
+    for task in [*TASKS, *PROJECTS, *FILES]:
         kinds = [patch.name.split(".")[2].split("-")[0] for patch in OTHERS if task_of(patch) == task]
         assert kinds.count("right") >= 1 and kinds.count("wrong") >= 2, (task, kinds)
 
 
-def holds(patch, level, **environment):
-    """Returns the lab's verdict on a level. No run that an earlier search has saved helps."""
-    part, _ = task_of(patch)
-    Path(file_clone(), f"build/try-{part}-short-own.found/{level}.steps").unlink(missing_ok=True)
+def verdict_on(text, part, level, **environment):
+    """Returns the lab's verdict on a program. Each gets a new path, so no saved run of another one helps."""
+    option = Path(ROOT, f"examples/levels/{level}.level") if (part, level) in FILES else Path(level)
     with scratch_folder() as folder:
         source = Path(folder, "short.c")
-        source.write_text(patched(patch))
+        source.write_text(text)
         status, out, err = try_in_clone(
-            part, "--rule", str(source), "--level", level, "--json", **environment
+            part, "--rule", str(source), "--level", str(option), "--json", **environment
         )
-    assert status in (0, 1), (patch.name, out, err)
-    outcome = json.loads(out)["guarantees"][level]["outcome"]
-    assert outcome == ("holds", "violated")[status], (patch.name, out)
-    return status == 0
+    assert status in (0, 1), out + err
+    verdict = json.loads(out)["guarantees"][option.name]
+    assert verdict["outcome"] == ("holds", "violated")[status], out
+    return verdict
+
+
+def holds(patch, level, **environment):
+    return verdict_on(patched(patch), task_of(patch)[0], level, **environment)["outcome"] == "holds"
 
 
 def is_refuted(patch):
@@ -107,7 +112,7 @@ def long_each_model_holds_at_its_level_and_at_the_first():
     for patch in MODELS:
         part, level = task_of(patch)
         assert holds(patch, level), patch.name
-        assert (part, level) in PROJECTS or holds(patch, FIRST_LEVEL[part]), patch.name
+        assert (part, level) not in TASKS or holds(patch, FIRST_LEVEL[part]), patch.name
 
 
 # No sanitizer: the simulation is a plain build
@@ -120,6 +125,18 @@ def test_the_model_of_each_project_holds_in_a_short_search():
 def test_fifo_order_is_weaker_than_causal_order_and_a_takeover_needs_both_followers():
     assert not holds(model_of("parte1", "fifo"), "causal", TRY_RUNS="400")
     assert is_refuted(Path(ROOT, "course/tests/repairs/parte4.takeover.wrong-does-not-share.patch"))
+
+
+# No sanitizer: the simulation is a plain build
+def test_the_file_of_the_bank_tells_its_model_from_a_bank_that_creates_money():
+    assert holds(model_of("parte3", "bank"), "bank", TRY_RUNS="20")
+    assert is_refuted(Path(ROOT, "course/tests/repairs/parte3.bank.wrong-reads-both-first.patch"))
+
+
+def test_the_page_for_teachers_shows_the_file_of_the_counter():
+    lines = Path(ROOT, "examples/levels/counter.level").read_text().partition("\n")[2]
+    for page in "docs/assignment.md", "docs/assignment.pt-BR.md":
+        assert lines in Path(ROOT, page).read_text(), page
 
 
 def long_each_right_repair_in_other_habits_holds():
@@ -138,13 +155,9 @@ def story_of_edit(part, level, old, new):
     """Returns the finding about a model with one edit."""
     model = patched(model_of(part, level))
     assert model.count(old) == 1
-    Path(file_clone(), f"build/try-{part}-short-own.found/{level}.steps").unlink(missing_ok=True)
-    with scratch_folder() as folder:
-        source = Path(folder, "short.c")
-        source.write_text(model.replace(old, new))
-        status, out, err = try_in_clone(part, "--rule", str(source), "--level", level, "--json")
-    assert status == 1, out + err
-    return json.loads(out)["guarantees"][level]["story"]
+    verdict = verdict_on(model.replace(old, new), part, level)
+    assert verdict["outcome"] == "violated", verdict
+    return verdict["story"]
 
 
 def long_a_set_is_typed_again_at_the_levels_at_which_no_set_follows():
@@ -230,17 +243,16 @@ def long_real_processes_of_a_model_survive_the_faults_of_its_level():
                 assert status == 0, (part, level, seed, out + err)
 
 
-def long_a_program_that_passes_a_project_gets_its_guarantees_on_real_processes():
+def long_a_program_that_passes_a_project_passes_its_experiment_on_real_processes():
     for patch in MODELS + [patch for patch in OTHERS if ".right-" in patch.name]:
-        if task_of(patch) not in PROJECTS:
+        part, level = task_of(patch)
+        if (part, level) not in PROJECTS:
             continue
-        options, gained = PROJECTS[task_of(patch)]
         with scratch_folder() as folder:
             Path(folder, "mine.c").write_text(patched(patch))
-            run = ["run", task_of(patch)[0], "--rule", f"{folder}/mine.c", "--out", f"{folder}/out", "--json"]
-            _, out, err = lab(*run, "--short", *options.split(), AMQP_URL=shared_broker().url)
-        verdicts = json.loads(out)["verdicts"]
-        assert all(verdicts[name]["outcome"] == "holds" for name in gained), (patch.name, out + err)
+            run = ["run", part, "--level", level, "--rule", f"{folder}/mine.c", "--out", f"{folder}/out"]
+            status, out, err = lab(*run, "--patience", "600", AMQP_URL=shared_broker().url)
+        assert status == 0, (patch.name, out + err)
 
 
 def long_the_model_of_the_takeover_survives_a_death_but_not_a_pause():
