@@ -50,11 +50,28 @@ static const struct logged_write *find_lacking_write(const struct compared *repl
     return newest;
 }
 
-/* For two replicas with different values, each of which has delivered the other's latest write. */
-static enum agreement compare_earlier_writes(const struct held_value *one, const struct held_value *other)
+/* If commands set other keys, a value may depend on the writes of all keys. */
+static enum agreement compare_all_writes(const struct watched_replica *one,
+                                         const struct watched_replica *other)
 {
+    if (one->origin != ORIGIN_START || other->origin != ORIGIN_START) {
+        return AGREEMENT_OPEN;
+    }
+    return one->delivered.digest == other->delivered.digest ? AGREEMENT_BROKEN : AGREEMENT_UNEVEN;
+}
+
+/* For two replicas with different values, each of which has delivered the other's latest write. */
+static enum agreement compare_earlier_writes(const struct watched_replica *replica,
+                                             const struct watched_replica *other_replica, size_t key)
+{
+    const struct held_value *one = &replica->store.values[key];
+    const struct held_value *other = &other_replica->store.values[key];
+
     if (!one->is_stored && !other->is_stored) {
         return AGREEMENT_BROKEN;
+    }
+    if (replica->sets_other_keys || other_replica->sets_other_keys) {
+        return compare_all_writes(replica, other_replica);
     }
     if (one->base_rank > 0 && one->since_base.digest == other->since_base.digest) {
         return AGREEMENT_BROKEN;
@@ -86,7 +103,7 @@ static enum agreement compare_two(const struct watched_replica *one, const struc
     bool one_discarded = there != nullptr && watched_has_discarded(one, key, there);
     bool other_discarded = here != nullptr && watched_has_discarded(other, key, here);
     if (!one_discarded && !other_discarded) {
-        return compare_earlier_writes(&one->store.values[key], &other->store.values[key]);
+        return compare_earlier_writes(one, other, key);
     }
     if (one_discarded && other_discarded) {
         return AGREEMENT_BROKEN;

@@ -52,6 +52,7 @@ struct logged_write logged_write_of(const struct log_record *line)
     }
     text_copy(write.type, sizeof write.type, text_cut(line->command_type, sizeof write.type - 1));
     text_make_printable(write.type);
+    text_copy(write.key, sizeof write.key, text_cut(line->key, MESSAGE_KEY_MAX));
     logged_value_copy(write.value, value);
     return write;
 }

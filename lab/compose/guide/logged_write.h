@@ -16,8 +16,9 @@ struct logged_write {
     int64_t rank;       /* writes count from 1, in the order of their first step at any replica */
     int64_t seq, epoch; /* LOG_RECORD_NO_NUMBER if the line has none */
     enum command_effect effect;
-    char type[16];          /* "SET" */
-    char value[VALUE_SIZE]; /* as JSON; "" if the command has none */
+    char type[16];                 /* "SET" */
+    char key[MESSAGE_KEY_MAX + 1]; /* of the command, which may also set others */
+    char value[VALUE_SIZE];        /* as JSON; "" if the command has none */
 };
 
 /* A command of an unknown type counts as a write. */

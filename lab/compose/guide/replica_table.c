@@ -149,32 +149,63 @@ static int compare_steps(const void *a, const void *b)
     return (one->step->number > other->step->number) - (one->step->number < other->step->number);
 }
 
+static bool is_shown_key(const struct table *table, const char *name)
+{
+    for (size_t k = 0; k < table->shown_count; k++) {
+        if (strcmp(table->values->keys[table->keys[k].index].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_shown_step(const struct shown_steps *shown, const struct step *step)
+{
+    for (size_t i = 0; i < shown->count; i++) {
+        if (shown->items[i].step->number == step->number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A delivery that has set several keys gets one row. */
 static struct shown_steps choose_steps(const struct table *table, const struct watched_replica *replica)
 {
     struct shown_steps shown = {};
+    size_t total = 0;
+    size_t shown_of_total = 0;
 
     for (const struct table_key *key = table->keys; key < table->keys + table->shown_count; key++) {
         const struct steps *latest = &replica->steps[key->index];
-        size_t count = MIN(latest->count, key->rows);
-        for (size_t i = latest->count - count; i < latest->count; i++) {
-            shown.items[shown.count++] = (struct shown_step){&latest->items[i], key->index};
+        for (size_t i = latest->count - MIN(latest->count, key->rows); i < latest->count; i++) {
+            if (!is_shown_step(&shown, &latest->items[i])) {
+                shown.items[shown.count++] = (struct shown_step){&latest->items[i], key->index};
+                shown_of_total += is_shown_key(table, latest->items[i].write.key);
+            }
         }
-        shown.omitted += latest->total - count;
+        total += latest->total;
     }
+    shown.omitted = total - MIN(total, shown_of_total);
     qsort(shown.items, shown.count, sizeof *shown.items, compare_steps);
     return shown;
 }
 
 /* ---- keys and values as text ---- */
 
-static void add_key_name(struct buffer *out, const struct table *table, size_t key)
+static void add_name(struct buffer *out, const struct table *table, const char *key_name)
 {
-    struct shortening name = {.text = text_of(table->values->keys[key].name)};
+    struct shortening name = {.text = text_of(key_name)};
 
     for (size_t k = 0; k < MIN(table->key_count, KEYS_SHOWN + NAMES_SHOWN); k++) {
         shortening_compare(&name, text_of(table->values->keys[table->keys[k].index].name));
     }
     shortening_add(out, &name, KEY_WIDTH);
+}
+
+static void add_key_name(struct buffer *out, const struct table *table, size_t key)
+{
+    add_name(out, table, table->values->keys[key].name);
 }
 
 /* A word loses its quotes, unless it would then look like another value of the key, as "1" and 1 would. */
@@ -215,7 +246,7 @@ static void add_write(struct buffer *out, const struct table *table, size_t key,
     if (!is_set) {
         buffer_add_format(out, "%s ", write->type);
     }
-    add_key_name(out, table, key);
+    add_name(out, table, write->key);
     if (write->value[0] != '\0') {
         buffer_add_string(out, is_set ? " = " : " ");
         add_value(out, table, key, write->value);
@@ -532,7 +563,8 @@ static void name_write(struct buffer *out, const struct table *table, size_t key
 
     for (size_t i = 0; i < others.count; i++) {
         const struct logged_write *other = others.items[i];
-        bool looks_same = strcmp(other->type, write->type) == 0 && strcmp(other->value, write->value) == 0;
+        bool looks_same = strcmp(other->type, write->type) == 0 && strcmp(other->key, write->key) == 0 &&
+                          strcmp(other->value, write->value) == 0;
         has_earlier |= looks_same && other->rank < write->rank;
         has_later |= looks_same && other->rank > write->rank;
     }
@@ -583,12 +615,20 @@ static void print_uneven_key(const struct table *table, size_t key, const char *
 {
     const char *behind = nullptr;
     size_t fewest = SIZE_MAX;
+    bool counts_all_keys = false;
 
     for (size_t r = 0; r < table->running.count; r++) {
-        const struct held_value *value = &table->running.items[r]->store.values[key];
-        if (value->state == VALUE_KNOWN && value->shows_all && value->all.count < fewest) {
-            behind = table->running.items[r]->name;
-            fewest = value->all.count;
+        counts_all_keys |= table->running.items[r]->sets_other_keys;
+    }
+    for (size_t r = 0; r < table->running.count; r++) {
+        const struct watched_replica *replica = table->running.items[r];
+        const struct held_value *value = &replica->store.values[key];
+        bool is_counted = counts_all_keys ? replica->origin == ORIGIN_START
+                                          : value->state == VALUE_KNOWN && value->shows_all;
+        size_t count = counts_all_keys ? replica->delivered.count : value->all.count;
+        if (is_counted && count < fewest) {
+            behind = replica->name;
+            fewest = count;
         }
     }
     print_line(table, "… ", STRING_OF(_("%s differs for now: %s lacks an earlier write"), key_name, behind));
@@ -653,6 +693,13 @@ static void print_keys_without_rows(const struct table *table, enum key_state st
     buffer_free(&names);
 }
 
+/* One line is enough for the keys that a late command sets. */
+static bool repeats_verdict(const struct key_verdict *verdict, const struct key_verdict *previous)
+{
+    return verdict->state == KEY_BEHIND && previous->state == KEY_BEHIND &&
+           verdict->write->rank == previous->write->rank;
+}
+
 static void print_verdicts(const struct table *table)
 {
     if (table->running.count < 2) {
@@ -660,7 +707,9 @@ static void print_verdicts(const struct table *table)
         return;
     }
     for (size_t k = 0; k < table->shown_count; k++) {
-        print_verdict(table, &table->keys[k]);
+        if (k == 0 || !repeats_verdict(&table->keys[k].verdict, &table->keys[k - 1].verdict)) {
+            print_verdict(table, &table->keys[k]);
+        }
     }
     print_keys_without_rows(table, KEY_DIVERGED);
     print_keys_without_rows(table, KEY_DISCARDED);

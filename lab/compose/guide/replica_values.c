@@ -175,6 +175,7 @@ static void replace_store(struct replica_values *values, struct watched_replica 
         clear_steps(&replica->steps[key], true);
     }
     watched_forget_writes(replica);
+    replica->delivered = (struct write_set){};
     replica->highest_seq = 0;
 }
 
@@ -259,7 +260,6 @@ static void append_step(struct steps *latest, const struct step *step)
         memmove(latest->items, latest->items + 1, --latest->count * sizeof *latest->items);
     }
     latest->items[latest->count++] = *step;
-    latest->total++;
 }
 
 /* True if a replica holds this form of the write, or has it in its latest steps. */
@@ -285,7 +285,8 @@ static void write_set_add(struct write_set *set, const struct logged_write *writ
     set->digest += random_mix(write->id.hashes[0], write->id.hashes[1]);
 }
 
-static void apply_delivery(struct held_value *value, const struct step *delivery,
+/* `stored` is the value that the line reports for this key, if it has one. */
+static void apply_delivery(struct held_value *value, const struct step *delivery, struct text stored,
                            const struct log_record *line)
 {
     const struct logged_write *write = &delivery->write;
@@ -294,10 +295,10 @@ static void apply_delivery(struct held_value *value, const struct step *delivery
         *value = (struct held_value){.shows_all = value->state == VALUE_NOT_SET};
     }
     value->write = *write;
-    value->is_stored = line->stored.bytes != nullptr;
+    value->is_stored = stored.bytes != nullptr;
     value->state = value->is_stored || write->effect != EFFECT_UNKNOWN ? VALUE_KNOWN : VALUE_UNKNOWN;
     if (value->is_stored) {
-        logged_value_copy(value->json, text_is(line->stored, "null") ? text_of("") : line->stored);
+        logged_value_copy(value->json, text_is(stored, "null") ? text_of("") : stored);
         value->has_repeat |= delivery->is_repeat;
     } else {
         logged_value_copy(value->json, write->effect == EFFECT_SETS ? line->value : text_of(""));
@@ -311,31 +312,59 @@ static void apply_delivery(struct held_value *value, const struct step *delivery
     }
 }
 
+static void add_step_of_key(struct replica_values *values, struct watched_replica *replica, struct text name,
+                            const struct step *step, struct text stored, const struct log_record *line)
+{
+    size_t key = find_key(values, name);
+
+    if (key == NOT_KEPT) {
+        key = add_key(values, name, step->write.rank);
+    }
+    if (key == NOT_KEPT) {
+        return;
+    }
+    if (step->kind == EVENT_DELIVER) {
+        apply_delivery(&replica->store.values[key], step, stored, line);
+    }
+    append_step(&replica->steps[key], step);
+    replica->steps[key].total += text_equal(name, line->key);
+    values->keys[key].rank = MAX(values->keys[key].rank, step->write.rank);
+    mark_changed(values, key, line);
+}
+
+static void add_step_of_other_keys(struct replica_values *values, struct watched_replica *replica,
+                                   const struct step *delivery, const struct log_record *line)
+{
+    struct buffer stored = {};
+
+    replica->sets_other_keys = true;
+    for (size_t i = 0; i < line->also_stored->count; i++) {
+        const struct json_member *other = &line->also_stored->members[i];
+        add_step_of_key(values, replica, other->name, delivery, log_record_value(&stored, other), line);
+    }
+    buffer_free(&stored);
+}
+
 static void add_step(struct replica_values *values, struct watched_replica *replica, enum event_kind kind,
                      const struct log_record *line)
 {
     struct step step = {.kind = kind,
                         .write = read_ranked_write(values, line),
                         .number = ++values->step_count};
-    size_t key = find_key(values, line->key);
+    bool is_compared = is_form_kept(values, find_key(values, line->key), &step.write);
 
-    if (!watched_take_step(replica, &step, line, is_form_kept(values, key, &step.write))) {
-        return;
-    }
-    if (key == NOT_KEPT) {
-        key = add_key(values, line->key, step.write.rank);
-    }
-    if (key == NOT_KEPT) {
+    if (!watched_take_step(replica, &step, line, is_compared)) {
         return;
     }
     if (kind == EVENT_HOLD) {
         step.delayed_seq = delays_find_due(&replica->delays, replica->highest_seq, line->seq);
-    } else if (kind == EVENT_DELIVER) {
-        apply_delivery(&replica->store.values[key], &step, line);
+    } else if (kind == EVENT_DELIVER && !step.is_repeat) {
+        write_set_add(&replica->delivered, &step.write);
     }
-    append_step(&replica->steps[key], &step);
-    values->keys[key].rank = MAX(values->keys[key].rank, step.write.rank);
-    mark_changed(values, key, line);
+    add_step_of_key(values, replica, line->key, &step, line->stored, line);
+    if (kind == EVENT_DELIVER && line->also_stored != nullptr) {
+        add_step_of_other_keys(values, replica, &step, line);
+    }
 }
 
 static void add_delivery(struct replica_values *values, struct watched_replica *replica,

@@ -10,7 +10,10 @@
  * copy of it. A discard is final only if the write's position in the total order is taken.
  *
  * A value is the one that the replica has logged as `stored`, or else that of its latest write. The first
- * kind may depend on earlier writes, as a counter does: on all since the last write without `stored`. */
+ * kind may depend on earlier writes, as a counter does: on all since the last write without `stored`.
+ *
+ * A delivery is also a step of each key in its `also_stored`. Whether it sets such a key may depend on any
+ * earlier write, as a transfer depends on the balance. */
 #ifndef ORDEM_WATCHED_REPLICA_H
 #define ORDEM_WATCHED_REPLICA_H
 
@@ -76,7 +79,7 @@ enum store_origin { ORIGIN_START, ORIGIN_COPY, ORIGIN_GAP };
 struct steps {
     struct step items[STEPS_KEPT];
     size_t count;
-    size_t total;        /* with those that are no longer kept */
+    size_t total;        /* of commands that name this key, with those that are no longer kept */
     bool follows_origin; /* the store was replaced while the key was kept */
 };
 
@@ -96,6 +99,9 @@ struct watched_replica {
     /* Writes up to this number may be in the store without a `deliver` line. It is 0 after a start, and
      * INT64_MAX after a gap whose end has no number. */
     int64_t origin_seq;
+
+    struct write_set delivered; /* the writes of all keys since its origin */
+    bool sets_other_keys;       /* one of its lines has had `also_stored` */
 
     struct store_view before_restart; /* what its disk may have */
     int64_t ordem_local;              /* of its latest delivery */

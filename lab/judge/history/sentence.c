@@ -87,6 +87,20 @@ void describe_value(struct buffer *out, const struct history *history, int64_t v
     shortening_add(out, &shortening, VALUE_MAX);
 }
 
+void describe_other_keys(struct buffer *out, const struct history *history, uint32_t event)
+{
+    const struct other_key *other;
+
+    buffer_add_char(out, '{');
+    for (uint32_t i = 0; (other = history_other_key(history, event, i)) != nullptr; i++) {
+        buffer_add_string(out, i > 0 ? "," : "");
+        json_write_string(out, history_text(history, other->key));
+        buffer_add_string(out, other->value != NAMES_NONE ? ":" : ":null");
+        describe_value(out, history, other->value);
+    }
+    buffer_add_char(out, '}');
+}
+
 void describe_process(struct buffer *out, const struct history *history, int64_t process)
 {
     describe_name(out, history, history->processes[process].name);

@@ -49,6 +49,9 @@ void describe_place(struct buffer *out, const struct history *history, int64_t e
 void describe_value(struct buffer *out, const struct history *history, int64_t value);
 void describe_name(struct buffer *out, const struct history *history, int64_t text);
 
+/* Appends the `also_stored` of a delivery, such as {"bia":"80"}. It shortens long values. */
+void describe_other_keys(struct buffer *out, const struct history *history, uint32_t event);
+
 void describe_count(struct buffer *out, const struct history *history, int64_t count);
 
 /* Appends the target of an event of the lab, a node's leader, or the source of an installed state. Ignores

@@ -3,13 +3,16 @@
  *
  *   counts    events, commands, texts
  *   columns   see enum column. Kind and flags are bytes; time and cause are distances. A, B and C hold a
- *             fault's name and delay, a completion's status, latency and value, a delivery's stored
- *             and altered value, or the target and text of a line without a command. For a message of Paxos
- * or the chat, A and B hold its step and its counter batches   for each event the size of its batch, and the
- * commands in it commands  number, sender, key, value, type; then the UUIDs texts     lengths, then bytes
+ *             fault's name and delay, a completion's status, latency and value, a delivery's `stored`,
+ *             `also_stored` and altered value, or the target and text of a line without a command. For a
+ *             message of Paxos or the chat, A and B hold its step and its counter
+ *   batches   for each event the size of its batch, and the commands in it
+ *   commands  number, sender, key, value, type; then the UUIDs
+ *   texts     lengths, then bytes
  *
  * Numbers are LEB128. Optional ones are stored as n + 1, or 0. Signed ones are zigzag-coded (0, -1, 1, -2,
  * …). Line, seq, epoch, ordem_local and place are differences from the same process's previous event. */
+#include "lab/judge/history/sentence.h"
 #include "lab/judge/html/html_run.h"
 
 #include "common/base/uuid.h"
@@ -165,6 +168,17 @@ static uint32_t command_number(struct block *block, uint32_t number)
     return known->number + 1;
 }
 
+/* Returns the number of a text with the delivery's `also_stored`. */
+static uint32_t add_other_keys(struct block *block, uint32_t event)
+{
+    struct buffer object = {};
+
+    describe_other_keys(&object, block->run->history, event);
+    uint32_t text = add_text(block, buffer_text(&object));
+    buffer_free(&object);
+    return text;
+}
+
 /* Fills the columns A, B and C. */
 static void add_details(struct block *block, uint32_t number)
 {
@@ -188,6 +202,9 @@ static void add_details(struct block *block, uint32_t number)
         if (history_has_stored(history, number)) {
             uint32_t stored = event->deliver.stored;
             a = stored != NAMES_NONE ? text_number(block, stored) : add_text(block, text_of("null")) + 1;
+        }
+        if (history_other_key(history, number, 0) != nullptr) {
+            b = add_other_keys(block, number) + 1;
         }
         if (value != history->commands[event->command].value) {
             c = text_number(block, value);

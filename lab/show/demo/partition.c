@@ -32,7 +32,8 @@ static bool is_kept(const struct report *report, enum partition_side side)
     const struct history *history = &report->history;
 
     for (size_t i = 0; i < report->judgement.agreement_count; i++) {
-        if (is_value(history, history_value_at(history, report->judgement.agreements[i].last_set[0]), side)) {
+        const struct difference *agreed = &report->judgement.agreements[i];
+        if (is_value(history, history_value_of(history, agreed->last_set[0], agreed->key), side)) {
             return true;
         }
     }

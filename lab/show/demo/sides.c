@@ -39,7 +39,7 @@ uint32_t side_final_value(const struct side *side, uint32_t replica)
     }
     for (size_t r = 0; x != nullptr && r < judgement->replica_count; r++) {
         if (judgement->replicas[r] == replica) {
-            return history_value_at(history, x->last_set[r]);
+            return history_value_of(history, x->last_set[r], x->key);
         }
     }
     return NAMES_NONE;

@@ -207,9 +207,13 @@ def test_a_refused_reuse_of_an_id_breaks_no_guarantee():
 
 def test_a_flag_with_the_name_stored_hides_no_divergence():
     script = "a send a1; b send b1; a deliver a1; a deliver b1; b deliver b1; b deliver a1"
-    for stored, outcome in ("true", "violated"), ('"1"', "holds"):
-        text = log(script).replace('"deliver"', f'"deliver", "stored": {stored}')
-        assert judge(text=text)["convergence"]["outcome"] == outcome, text
+    for flag in "true", "1", '"1"', '"ok"':
+        text = log(script).replace('"deliver"', f'"deliver", "stored": {flag}')
+        assert judge(text=text)["convergence"]["outcome"] == "unknown", text
+
+    smallest = re.search(r"```json\n(.*?)```", Path(ROOT, "docs/compare.md").read_text(), re.S)[1]
+    found = judge(text=smallest.replace("}", ',"stored":1}'))["convergence"]
+    assert found["outcome"] == "unknown" and "bia logs stored=1 for SET x=2" in str(found), found
 
 
 def test_all_dates_of_a_log_have_one_order():

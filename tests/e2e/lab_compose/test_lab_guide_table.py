@@ -77,6 +77,35 @@ def test_a_race_gets_its_cross_only_when_two_replicas_have_both_writes():
         guide.ends_with("x is 3  x is 3  x is 3", AGREE)
 
 
+def transfer(guide, name, to, left, **received):
+    """ana has 9, and sends 9. Without `received`, the replica refuses that."""
+    line = guide.delivery(name, "ana", to, command_type="PAY", stored=left)
+    return line | ({"also_stored": received} if received else {})
+
+
+def test_a_command_that_sets_two_keys_has_one_row_and_two_values():
+    with played() as guide:
+        guide.deliver("ana", "9", "9", "9")
+        guide.log(*(transfer(guide, name, "bia", "0", bia="9") for name in NODES[:2]))
+        guide.ends_with(
+            "ana = 9  ana = 9  ana = 9",
+            "PAY ana bia  PAY ana bia",
+            "ana is 0  ana is 0  ana is 9",
+            "bia is 9  bia is 9  bia is not set",
+            "… node3 has not delivered PAY ana bia",
+        )
+        guide.log(transfer(guide, "node3", "bia", "0", bia="9"))
+        guide.ends_with("bia is 9  bia is 9  bia is 9", agree("ana"), agree("bia"))
+
+
+def test_replicas_that_refuse_different_transfers_have_diverged_and_are_not_behind():
+    with played() as guide:
+        guide.deliver("ana", "9", "9", "9")
+        for name, (first, second) in zip(NODES, ("bc", "cb", "bc")):
+            guide.log(transfer(guide, name, first, "0", **{first: "9"}), transfer(guide, name, second, "0"))
+        guide.ends_with("✗ the replicas differ on b", agree("ana"), "✗ the replicas differ on c")
+
+
 def test_the_readme_shows_the_tables_of_parte1_and_parte3():
     def cells(rows):
         return [re.split(" {2,}", row.strip()) for row in rows if row.strip()]

@@ -151,6 +151,121 @@ static void reads_after_an_incr_get_advice_that_fits(void **)
     made_end(&made);
 }
 
+/* ---- a field `stored` that is not the key's value ---- */
+
+/* Each digit of an order is the number, and the value, of a SET. */
+static void set_with_stored(struct made_logs *made, const char *const orders[MADE_NODES], const char *stored)
+{
+    send_writes(made, "SET", 2);
+    for (unsigned node = 0; node < MADE_NODES; node++) {
+        for (const char *digit = orders[node]; *digit != '\0'; digit++) {
+            deliver(made, node, "SET", *digit - '0', stored);
+        }
+    }
+    made_stop_all(made);
+}
+
+static void a_flag_with_the_name_stored_gets_no_tick(void **)
+{
+    for (const char *const *flag = LIST_OF("true", "1", "\"1\"", "\"2\"", "\"ok\""); *flag != nullptr;
+         flag++) {
+        struct made_logs made;
+
+        set_with_stored(&made, LIST_OF("12", "21", "12"), *flag);
+        made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_UNKNOWN);
+        assert_non_null(strstr(buffer_string(&made.judgement.verdicts[GUARANTEE_CONVERGENCE].finding),
+                               "rename the field"));
+        assert_int_equal(made.judgement.agreement_count, 0);
+        made_end(&made);
+    }
+}
+
+static void a_set_may_leave_the_previous_value(void **)
+{
+    struct made_logs made;
+
+    send_writes(&made, "SET", 2);
+    for (unsigned node = 0; node < MADE_NODES; node++) { /* the greater value wins */
+        deliver(&made, node, "SET", node == 1 ? 2 : 1, nullptr);
+        deliver(&made, node, "SET", node == 1 ? 1 : 2, "\"2\"");
+    }
+    made_stop_all(&made);
+    made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_HOLDS);
+    made_end(&made);
+
+    set_with_stored(&made, LIST_OF("12", "21", "12"), "null"); /* each node refuses both */
+    made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_HOLDS);
+    made_end(&made);
+}
+
+static void the_previous_value_may_come_from_a_copy(void **)
+{
+    struct made_logs made;
+
+    send_writes(&made, "SET", 2);
+    for (unsigned node = 0; node < 2; node++) {
+        deliver(&made, node, "SET", 1, "\"1\",\"seq\":1");
+    }
+    made_install(&made, "node3", 1, "node2");
+    for (unsigned node = 0; node < MADE_NODES; node++) {
+        deliver(&made, node, "SET", 2, "\"1\",\"seq\":2");
+    }
+    made_stop_all(&made);
+    made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_HOLDS);
+    made_end(&made);
+}
+
+/* ---- commands that set other keys ---- */
+
+/* MOVE leaves n at "0". `other` is what it leaves at the key m, as JSON; nullptr if it does not set m. */
+static void deliver_move(struct made_logs *made, unsigned node, int number, const char *other)
+{
+    deliver(made, node, "MOVE", number,
+            other != nullptr ? STRING_OF("\"0\",\"also_stored\":{\"m\":%s}", other) : "\"0\"");
+}
+
+static void other_keys_are_compared_by_their_values(void **)
+{
+    static const struct {
+        const char *at_node2, *at_others;
+        const char *words; /* nullptr if the replicas agree */
+    } cases[] = {{"1.0", "1", nullptr},
+                 {"\"\\u00e9\"", "\"é\"", nullptr},
+                 {"null", nullptr, nullptr},
+                 {"2", "1", "m ends as 1 at node1 and as 2 at node2"},
+                 {"null", "1", "m ends as 1 at node1 and has no value at node2"},
+                 {"1", nullptr, "m ends without a value at node1 and as 1 at node2"}};
+
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct made_logs made;
+
+        send_writes(&made, "MOVE", 1);
+        for (unsigned node = 0; node < MADE_NODES; node++) {
+            deliver_move(&made, node, 1, node == 1 ? cases[i].at_node2 : cases[i].at_others);
+        }
+        made_stop_all(&made);
+        if (cases[i].words == nullptr) {
+            made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_HOLDS);
+        } else {
+            made_expect_violated(&made, GUARANTEE_CONVERGENCE, cases[i].words);
+        }
+        made_end(&made);
+    }
+}
+
+static void a_command_in_transit_may_still_set_another_key(void **)
+{
+    struct made_logs made;
+
+    send_writes(&made, "MOVE", 1);
+    deliver_move(&made, 0, 1, "1");
+    deliver_move(&made, 2, 1, "1");
+    made_expect(&made, GUARANTEE_CONVERGENCE, OUTCOME_UNKNOWN);
+    made_stop_all(&made);
+    made_expect_violated(&made, GUARANTEE_CONVERGENCE, "node2 never delivered MOVE");
+    made_end(&made);
+}
+
 /* ---- leaders ---- */
 
 static void report(struct made_logs *made, const char *node, bool leads)
@@ -215,4 +330,9 @@ UNIT_MAIN(cmocka_unit_test(a_difference_gets_the_cause_that_matters_to_the_comma
           cmocka_unit_test(one_delivery_without_stored_leaves_convergence_unknown),
           cmocka_unit_test(a_copy_has_the_value_that_its_source_stored),
           cmocka_unit_test(reads_after_an_incr_get_advice_that_fits),
+          cmocka_unit_test(a_flag_with_the_name_stored_gets_no_tick),
+          cmocka_unit_test(a_set_may_leave_the_previous_value),
+          cmocka_unit_test(the_previous_value_may_come_from_a_copy),
+          cmocka_unit_test(other_keys_are_compared_by_their_values),
+          cmocka_unit_test(a_command_in_transit_may_still_set_another_key),
           cmocka_unit_test(two_leaders_are_a_violation_unless_one_is_gone_or_steps_down))
