@@ -140,8 +140,7 @@ class Student:
         self.short = None
 
     def short_program_agrees(self):
-        has_first_edit = "keyboard_open(submit)" not in (self.folder / "short.c").read_text()
-        return self.folder.parent.name.startswith(("parte3", "parte4")) and not has_first_edit
+        return self.folder.parent.name.startswith(("parte3", "parte4"))
 
     def type_for_short_group(self, line):
         group = self.short = self.short or ShortProject(self.folder.parent)

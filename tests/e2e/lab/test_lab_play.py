@@ -302,7 +302,7 @@ def long_the_pages_of_the_short_programs_show_the_real_experiments():
         for language, locale in (("", "C.UTF-8"), (".pt-BR", "pt_BR.UTF-8")):
             text = read(ROOT, f"docs/{page}{language}.md")
             shown = re.search(r"```text\n(.*?)```", text, re.S)[1]
-            assert f"build/lab play {part} --short" in text
+            assert re.search(rf"^cd {part}-\w+/short\ndocker compose run --rm core play$", text, re.M)
             with scratch_folder() as folder:
                 output = subprocess.check_output(
                     [program("lab"), "play", part, "--short", "--out", folder],

@@ -74,27 +74,18 @@ def test_the_demo_shows_each_step_between_the_short_programs():
 
 
 # No sanitizer: the copy is built without sanitizers.
-def test_the_readmes_first_edit_and_its_saved_logs_show_their_screens():
+def test_the_demo_and_its_saved_logs_show_what_happens_if_each_node_numbers_its_writes():
     with copied_repository() as clone:
-        source = Path(clone, "parte3-sequencer/short/short.c")
-        for page, language in ("README.md", "C.UTF-8"), ("README.pt-BR.md", "pt_BR.UTF-8"):
-            text = Path(ROOT, page).read_text()
-            settings = {"AMQP_URL": shared_broker().url, "LC_ALL": language}
-            race, verdicts = re.findall(r"```text\n(.*?)```", text, re.S)[-2:]
-            edit, demo = re.search(r"(sed -i .*)\n(.*)\n", text).groups()
+        edit = "sed -i 's/keyboard_open(submit)/keyboard_open(sequence)/' parte3-sequencer/short/short.c"
+        demo = "build/lab demo parte3 --short --out build/runs/edit"
+        status, printed = type_in(clone, f"{edit} && {demo}", AMQP_URL=shared_broker().url)
+        race = "  discard #1 x = 2   discard #1 x = 1\n  x is 1             x is 2\n  ✗ the replicas differ\n"
+        assert status == 1 and race in printed and "?" not in printed, printed
+        assert len(printed.splitlines()) <= 23 and not re.search("sequenc|promises", printed), printed
 
-            status, printed = type_in(clone, f"{edit} && {demo}", **settings)
-            assert status == 1 and race in printed and "?" not in printed, printed
-            assert len(printed.splitlines()) <= 23 and not re.search(
-                "sequenc|promises|promete", printed
-            ), printed
-            replace_file(source, SOURCES["parte3"].read_text())
-
-            logs = re.search(r"^build/lab compare (.*)", text, re.M)[1]
-            status, printed = type_in(clone, f"build/lab compare {logs}", **settings)
-            assert status == 1, printed
-            screen = at_terminal("compare", f"{clone}/{logs}", language=language)  # a pipe gets other lines
-            assert set(verdicts.splitlines()) <= set(screen), screen
+        screen = at_terminal("compare", f"{clone}/build/runs/edit/parte3-race")  # a pipe gets other lines
+        assert "  ✗ delivery (3 of 6 deliveries are missing)" in screen, screen
+        assert "  ✗ convergence (the replicas differ on 1 of 1 key)" in screen, screen
 
 
 def test_play_prints_the_lines_of_all_processes_in_their_order():

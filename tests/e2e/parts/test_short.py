@@ -599,7 +599,7 @@ def test_the_pages_quote_the_real_code():
         assert len(functions) == 4
         assert all(each in read("parte1-multicast/short/short.c") + new for each in functions)
 
-        adoption = re.search(r"^if \(promise.*?^}\n", read(f"docs/short{language}.md"), re.M | re.S)[0]
+        adoption = re.search(r"^if \(promise.*?^}\n", read(f"docs/short-paxos{language}.md"), re.M | re.S)[0]
         assert textwrap.indent(adoption, "    ") in read("paxos/short/short.c")
 
 

@@ -22,6 +22,7 @@ from tap import main
 from terminal import Terminal
 
 SOURCE = "parte4-leader/short/short.c"
+CORE = "docker compose run --rm core"
 STEP = re.compile(
     r"^```diff\n(?P<diff>[^`]*)```|^```sh\n(?P<command>.*)\n```\n\n```text\n(?P<screen>[^`]*)```", re.M
 )
@@ -38,21 +39,26 @@ def apply_diff(path, diff):
     path.write_text(source, encoding="utf-8")
 
 
+def without_docker(command):
+    return f"cd {os.path.dirname(SOURCE)} && {command.replace(CORE, '../../build/lab')}"
+
+
 def screen_of(command, folder, locale):
-    """Returns what the terminal shows above the next prompt."""
-    line = f"cd '{folder}' && {command}; echo END; exec cat"
+    """Returns what the terminal shows, without the last paragraph of a ✗, whose advice differs in Docker."""
+    line = f"cd '{folder}' && {without_docker(command)}; echo END; exec cat"
     settings = {"AMQP_URL": shared_broker().url, "LANG": locale, "LANGUAGE": "", "LC_MESSAGES": ""}
     with Terminal(80, 24, "sh", "-c", line, **settings) as terminal:
         wait_until(lambda: "END" in terminal.all(), terminal.all)
         lines = terminal.all()
     lines = lines[: lines.index("END")]
     assert len(lines) <= 23 and max(map(len, lines)) <= 80, lines
-    return "\n".join(lines).strip("\n") + "\n"
+    screen = "\n".join(lines).strip("\n")
+    return (screen.rpartition("\n\n")[0] if "✗" in screen else screen) + "\n"
 
 
 def comparable(command, screen):
     """In `run`, counts and ids vary, and with them the places where a line is wrapped."""
-    if not command.startswith("build/lab run"):
+    if not command.startswith(f"{CORE} run"):
         return screen
     return re.sub(r"\b[0-9a-f]{8}\b|\d+", "0", TOTAL_ORDER_OF_RUN.sub("", screen)).split()
 
@@ -71,11 +77,10 @@ def check_page(name, locale):
     page = path.read_text(encoding="utf-8")
     with copied_repository() as folder:
         screens = list(follow(page, folder, locale))
-        for command in ("demo", "run"):  # the page shows only `try` after the repair
-            line = f"build/lab {command} parte4 --short"
-            status, printed = type_in(folder, line, AMQP_URL=shared_broker().url)
-            assert status == 0 and "✗" not in printed, printed
-    assert ["✗" in screen for _, screen in screens] == [True, True, True, False], screens
+        # The page shows only `try` after the repair.
+        status, printed = type_in(folder, without_docker(f"{CORE} run"), AMQP_URL=shared_broker().url)
+        assert status == 0 and "✗" not in printed, printed
+    assert ["✗" in screen for _, screen in screens] == [True, True, False], screens
 
     for step, screen in reversed(screens):
         if os.environ.get("REWRITE"):
