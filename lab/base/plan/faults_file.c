@@ -32,11 +32,13 @@ int faults_file_write(const struct faults_file *faults, const char *path, struct
     add_if_given(settings, "NET_PARTITION", faults->partition);
     if (faults->is_calm) {
         cJSON_AddNumberToObject(settings, "NET_DELAY_MS", 0);
-        cJSON_AddNumberToObject(settings, "NET_DUPLICATE", 0);
         cJSON_AddNumberToObject(settings, "NET_REORDER", 0);
     }
     if (faults->is_calm || faults->loss > 0) {
         cJSON_AddNumberToObject(settings, "NET_LOSS", faults->loss);
+    }
+    if (faults->is_calm || faults->duplicate > 0) {
+        cJSON_AddNumberToObject(settings, "NET_DUPLICATE", faults->duplicate);
     }
     if (faults->seed != 0) {
         cJSON_AddNumberToObject(settings, "NET_SEED", faults->seed);

@@ -10,8 +10,8 @@
 /* A field that is nullptr or 0 leaves that setting to the members' environment. */
 struct faults_file {
     const char *hold, *next, *partition;
-    bool is_calm; /* turns off the environment's delay, loss, duplication and reordering */
-    double loss;  /* also applies to a calm network */
+    bool is_calm;           /* turns off the environment's delay, loss, duplication and reordering */
+    double loss, duplicate; /* also apply to a calm network */
     unsigned seed;
 };
 

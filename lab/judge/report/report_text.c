@@ -74,6 +74,10 @@ static void describe_event(struct buffer *out, const struct history *history, ui
         buffer_add_string(out, event->deliver.stored != NAMES_NONE ? "  stored=" : "  stored=null");
         describe_value(out, history, event->deliver.stored);
     }
+    if (history_other_key(history, number, 0) != nullptr) {
+        buffer_add_string(out, "  also_stored=");
+        describe_other_keys(out, history, number);
+    }
 }
 
 static void print_evidence(struct page *page, uint32_t number, size_t place_width, bool with_time)
