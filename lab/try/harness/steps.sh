@@ -36,9 +36,25 @@ trap 'rm -rf "$work"' EXIT
 # With these names, the linker needs no package for developers.
 lab_libraries='-l:libcjson.so.1 -l:libz.so.1 -l:libpcre2-8.so.0'
 
-# Prints the option for these checks. GCC then calls our own functions, and needs no sanitizer library.
-checks_of() {
-    $cc --version | grep -q clang || echo "-fsanitize=$1"
+# with_checks KIND COMMAND... runs a compiler with the checks of a student's file, which are the same for GCC and
+# Clang. The program calls our own functions, and needs no sanitizer library.
+#
+#     indexes     crash_report.c stops a wrong index
+#     accesses    the simulated heap also sees each access to memory
+with_checks() {
+    kind_of_checks=$1
+    shift
+    if $cc --version | grep -q clang; then
+        set -- "$@" -fsanitize=array-bounds -fno-finite-loops -isystem "$top/lab/try/harness/clang"
+        as_calls='-mllvm -asan-instrumentation-with-call-threshold=0 -mllvm -asan-stack=0 -mllvm -asan-globals=0'
+    else
+        set -- "$@" -fsanitize=bounds
+        as_calls=
+    fi
+    [ "$kind_of_checks" = indexes ] || set -- "$@" -fsanitize=kernel-address $as_calls
+    # Each compiler has its own guess about an array at the end of a struct. A handout's may lack this option.
+    ! knows_standard $cc -fstrict-flex-arrays=1 || set -- "$@" -fstrict-flex-arrays=1
+    "$@"
 }
 
 # Prints any text as a string of C, with each byte in octal.

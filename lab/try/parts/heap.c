@@ -155,3 +155,26 @@ void __asan_loadN_noabort(void *address, long size) { check_access(address, size
 void __asan_storeN_noabort(void *address, long size) { check_access(address, size); }
 void __asan_handle_no_return(void) {}
 /* clang-format on */
+
+/* lab/try/harness/compile redirects the rule's calls of memcpy, memmove and memset to these functions. */
+void *checked_memmove(void *to, const void *from, size_t size)
+{
+    if (size > 0) {
+        check_access(from, size);
+        check_access(to, size);
+    }
+    return memmove(to, from, size);
+}
+
+void *checked_memcpy(void *to, const void *from, size_t size)
+{
+    return checked_memmove(to, from, size);
+}
+
+void *checked_memset(void *to, int byte, size_t size)
+{
+    if (size > 0) {
+        check_access(to, size);
+    }
+    return memset(to, byte, size);
+}
