@@ -129,7 +129,7 @@ static void print_failure(const struct exercise_answer *answer)
     if (answer->diagram != nullptr) {
         printf(_("The diagram: %s\nEvery step:  %s --again\n"), answer->diagram, answer->command);
     }
-    if (answer->scene != nullptr) {
+    if (answer->scene != nullptr && !answer->is_in_handout) {
         const char *lab = program_lab_for_live(nullptr);
         printf(_("For lab live: %s\n"),
                lab != nullptr ? PATH_OF("%s live %s", lab, answer->scene) : answer->scene);

@@ -10,6 +10,7 @@ struct exercise_answer {
     const struct solution *solution;
     uint64_t seed;
     const char *command; /* "lab try raft raft.py", as a shell needs it */
+    bool is_in_handout;  /* whose lab has only the commands try and run */
 
     bool passes;
 

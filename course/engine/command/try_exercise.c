@@ -376,7 +376,8 @@ static enum exercise_status try_all_runs(struct job *job)
     const struct request *request = &job->request;
     struct evaluation *evaluation = &job->evaluation;
     struct evaluation_options options = {(uint64_t)request->seed, request->is_complete};
-    struct exercise_answer answer = {evaluation, &job->solution, options.seed, repeat_command(request)};
+    struct exercise_answer answer = {evaluation, &job->solution, options.seed, repeat_command(request),
+                                     .is_in_handout = getenv(EXERCISE_COMMAND_VARIABLE) != nullptr};
 
     options.wants_points = job->listener != nullptr && job->listener->wants_points;
     if (job->level >= 0 && (job->guarantee < 0 || job->exercise.levels[job->level].is_gentle)) {

@@ -5,7 +5,11 @@
 #include "lab/base/diagram/html.h"
 
 #include <ctype.h>
+#include <locale.h>
 #include <md4c-html.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <wctype.h>
 
 #define LINK_START "<a href=\""
 
@@ -27,20 +31,61 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* The anchor is that of GitHub, on which the pages' links rely: "Crashes, and time" has "crashes-and-time".
- */
-static void add_anchor(struct buffer *out, const char *title)
+static bool has_anchor(struct buffer *page, const char *words, const char *number)
 {
-    for (const char *at = title; !starts_with(at, "</h"); at++) {
-        unsigned char byte = (unsigned char)*at;
-        if (byte == '<' || byte == '&') {
-            at = strchr(at, byte == '<' ? '>' : ';');
-        } else if (byte == ' ' || byte == '-') {
-            buffer_add_char(out, '-');
-        } else if (isalnum(byte) || byte == '_' || byte >= 0x80) {
-            buffer_add_char(out, (char)tolower(byte));
+    struct buffer attribute = {};
+
+    buffer_add_format(&attribute, " id=\"%s%s\">", words, number);
+    bool has_it = strstr(buffer_string(page), buffer_string(&attribute)) != nullptr;
+    buffer_free(&attribute);
+    return has_it;
+}
+
+/* Appends the character at the start of `text` as an anchor has it, and returns its length. */
+static size_t add_anchor_character(struct buffer *out, const char *text)
+{
+    wchar_t character;
+    char bytes[MB_LEN_MAX];
+    int length = mbtowc(&character, text, MB_LEN_MAX);
+
+    if (length <= 0) {
+        return 1;
+    }
+    bool is_accent = character >= 0x300 && character <= 0x36F; /* that follows its letter */
+    if (character == ' ' || character == '-') {
+        buffer_add_char(out, '-');
+    } else if (iswalnum((wint_t)character) || character == '_' || is_accent) {
+        buffer_add(out, bytes, (size_t)wctomb(bytes, (wchar_t)towlower((wint_t)character)));
+    }
+    return (size_t)length;
+}
+
+/* The anchor is that of GitHub, on which the pages' links rely: "Crashes, and time" has "crashes-and-time".
+ * If the page has that anchor already, a number follows. */
+static void add_anchor(struct buffer *page, const char *title)
+{
+    locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+    locale_t usual = uselocale(utf8);
+    struct buffer anchor = {};
+
+    for (const char *at = title; !starts_with(at, "</h");) {
+        if (*at == '<' || *at == '&') {
+            at = strchr(at, *at == '<' ? '>' : ';') + 1;
+        } else {
+            at += add_anchor_character(&anchor, at);
         }
     }
+    uselocale(usual);
+    if (utf8 != nullptr) {
+        freelocale(utf8);
+    }
+
+    char number[16] = "";
+    for (unsigned n = 1; has_anchor(page, buffer_string(&anchor), number); n++) {
+        snprintf(number, sizeof number, "-%u", n);
+    }
+    buffer_add_format(page, " id=\"%s%s\">", buffer_string(&anchor), number);
+    buffer_free(&anchor);
 }
 
 /* A link to NAME.md in the same folder leads to NAME.html. Returns the rest of the target, from its "#". */
@@ -70,10 +115,9 @@ static void add_completed(struct buffer *out, const char *html)
         if (comment_end != nullptr) {
             html = comment_end + strlen("--&gt;");
         } else if (starts_with(html, "<h") && isdigit((unsigned char)html[2])) {
-            buffer_add_format(out, "<h%c id=\"", html[2]);
+            buffer_add_format(out, "<h%c", html[2]);
             html += strlen("<h1>");
             add_anchor(out, html);
-            buffer_add_string(out, "\">");
         } else if (starts_with(html, LINK_START)) {
             buffer_add_string(out, LINK_START);
             html = add_linked_path(out, html + strlen(LINK_START));

@@ -305,22 +305,49 @@ static void add_without_foreign_commands(struct buffer *out, const char *page)
     buffer_add_string(out, page);
 }
 
+/* A line "<!-- handouts: raft consensus -->" keeps the following lines from the handouts of all other tasks.
+ * "<!-- handouts: all -->" ends that passage. */
+static void add_own_passages(struct buffer *out, const struct task *task, const char *page)
+{
+    bool is_kept = true;
+
+    for (struct text rest = text_of(page); rest.length > 0;) {
+        struct text line = text_take(&rest, '\n');
+        if (text_skip(&line, "<!-- handouts: ")) {
+            const char *tasks = STRING_OF("%.*s", (int)line.length, line.bytes);
+            is_kept = text_is_one_of(text_of("all"), tasks) || text_is_one_of(text_of(task->name), tasks);
+        } else if (is_kept) {
+            buffer_add_text(out, line);
+            buffer_add_char(out, '\n');
+        }
+    }
+}
+
 static void add_page(struct bundle *out, const struct grading *grading, const char *text, const char *path)
 {
-    static const struct replacement titles[] = {{"[All exercises", "[How to run it"},
-                                                {"[Todos os exercícios", "[Como executar"},
-                                                {"[`skeleton/`]", "[`./`]"}};
-    struct buffer with_titles = {};
+    /* A handout has its skeletons in place, and its README.md lists them. */
+    static const struct replacement phrases[] = {
+        {"[All exercises", "[How to run it"},
+        {"[Todos os exercícios", "[Como executar"},
+        {"Copy the file for your language from [`skeleton/`](skeleton/)",
+         "Complete [the file for your language](../README.md)"},
+        {"Copie de [`skeleton/`](skeleton/) o arquivo da sua linguagem",
+         "Complete [o arquivo da sua linguagem](../README.pt-BR.md)"},
+        {"[`skeleton/`]", "[`./`]"}};
+    struct buffer passages = {};
+    struct buffer with_phrases = {};
     struct buffer with_commands = {};
     struct buffer runnable = {};
     struct buffer with_links = {};
 
-    add_replaced(&with_titles, text_of(text), titles, COUNT_OF(titles));
-    add_with_commands(&with_commands, grading, buffer_string(&with_titles));
+    add_own_passages(&passages, &grading->task, text);
+    add_replaced(&with_phrases, buffer_text(&passages), phrases, COUNT_OF(phrases));
+    add_with_commands(&with_commands, grading, buffer_string(&with_phrases));
     add_without_foreign_commands(&runnable, buffer_string(&with_commands));
     add_with_links(&with_links, out, strchr(path, '/') != nullptr ? "../" : "", buffer_string(&runnable));
     bundle_add(out, path, text_of(buffer_string(&with_links)));
-    buffer_free(&with_titles);
+    buffer_free(&passages);
+    buffer_free(&with_phrases);
     buffer_free(&with_commands);
     buffer_free(&runnable);
     buffer_free(&with_links);
