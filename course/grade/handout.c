@@ -29,6 +29,8 @@ static const char *const usage =
        "Writes a task without its solution: for students, Gradescope, VPL and GitHub.\n"
        "TASK is parte1 to parte4, an exercise, or the folder of your own exercise.\n"
        "\n"
+       "  lab handout mutual-exclusion --language python\n"
+       "\n"
        "  --language NAME     only python, java, javascript or c (all that the task has)\n"
        "  --out DIR           a new or empty folder (handout-TASK)\n"
        "  --points FILE       your own points, instead of the default ones\n"
@@ -320,7 +322,7 @@ static int run(struct grading *grading, int argc, char **argv, struct error *err
     if (grading_read_options(&grading->options, argc, argv, error) != 0) {
         return error->code;
     }
-    if (grading->options.help) {
+    if (grading->options.help != HELP_NONE) { /* all options fit on one screen */
         fputs(_(usage), stdout);
         return 0;
     }

@@ -4,6 +4,7 @@
 #include "course/engine/exercise/algorithm.h"
 #include "course/grade/results/class_record.h"
 #include "course/grade/results/screen.h"
+#include "course/grade/task/rubric_levels.h"
 #include "course/grade/task/skeletons.h"
 
 #define ARCHIVE_DEPTH 5
@@ -111,8 +112,8 @@ static int choose_interface(struct grading *grading, const char *name, struct er
         grading->interface = INTERFACE_SHORT;
         return task_choose_short(&grading->task, error);
     }
-    if (grading->options.level != nullptr) {
-        return error_set(error, ERROR_CONFIG, "--level is for a short program: add --short");
+    if (grading->options.levels[0] != nullptr) {
+        return error_set(error, ERROR_CONFIG, "--level is for a short program, and this task is none");
     }
     grading->has_both_interfaces = is_rule && is_node;
     if (!grading->has_both_interfaces) {

@@ -94,6 +94,9 @@ static void add_bubblewrap(const struct sandbox *sandbox, struct sandbox_access 
 
 void sandbox_add_prefix(const struct sandbox *sandbox, struct sandbox_access access, struct arguments *out)
 {
+    if (access.input != nullptr) {
+        arguments_add(out, LIST_OF("sh", "-c", "exec \"$@\" <\"$0\"", access.input));
+    }
     if (!sandbox->is_off) {
         add_bubblewrap(sandbox, access, out);
     } else if (sandbox->as_other_user) {

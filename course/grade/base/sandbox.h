@@ -24,14 +24,15 @@ struct sandbox {
 struct sandbox_access {
     const char *const *readable; /* folders; nullptr for none */
     const char *writable;        /* a folder; nullptr if the program writes no file at all */
+    const char *input;           /* a file outside the sandbox that becomes its standard input; or nullptr */
 
     /* The program takes the place of bubblewrap's own first process, through which other processes in the
      * sandbox could reach its output. */
     bool is_first_process;
 };
 
-/* Checks that programs start. `secrets` are folders that must stay hidden even if they lie below /usr or
- * a compiler's folder. ERROR_PROCESS. */
+/* Checks that programs start. `secrets` are files and folders that must stay hidden even if they lie below
+ * /usr or a compiler's folder. ERROR_PROCESS. */
 int sandbox_open(struct sandbox *sandbox, bool is_off, const char *const *secrets, struct error *error);
 void sandbox_close(struct sandbox *sandbox);
 

@@ -455,6 +455,9 @@ int class_page_write(const struct grading *grading, const cJSON *gradebook, cons
                      STRING_OF(_("Students: %d. With all %s points: %zu. Not graded: %zu."),
                                cJSON_GetArraySize(students) - 1, most, count_lines(students, points, most),
                                count_lines(students, points, "")));
+    if (grading->has_weak_isolation) {
+        html_add_element(&out, "p", _(WEAK_ISOLATION));
+    }
     add_distribution(&out, students, grading->rubric.total_points);
     add_students(&out, grading, gradebook, list);
     if (grading->exercise.algorithm == nullptr && grading->interface != INTERFACE_SHORT) {

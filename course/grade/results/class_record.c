@@ -2,6 +2,7 @@
 
 #include "common/json/document.h"
 #include "course/grade/base/files.h"
+#include "course/grade/task/rubric_levels.h"
 #include "lab/base/encoding.h"
 
 #include <inttypes.h>
@@ -65,6 +66,7 @@ void class_record_load(struct class_record *record, const struct grading *gradin
     }
     record->submissions = document_string_or(record->json, "submissions", nullptr);
     path_format(record->points, "%s/class-points.txt", grading->out);
+    path_format(record->level_copies, "%s/" LEVEL_COPIES, grading->out);
 }
 
 void class_record_free(struct class_record *record)
@@ -90,8 +92,11 @@ bool class_record_is_outdated(const struct class_record *record, const struct gr
            rubric_read(&rubric, record->points, nullptr) == 0 && rubric.default_points > 0;
 }
 
-void class_record_inherit(const struct class_record *record, struct grade_options *options)
+void class_record_inherit(const struct class_record *record, struct grading *grading)
 {
+    struct grade_options *options = &grading->options;
+
+    grading->rubric.copies = record->level_copies;
     if (options->points == nullptr) {
         options->points = record->points;
     }
@@ -168,7 +173,8 @@ int class_record_save(const struct class_record *record, const struct grading *g
     if (list->table != nullptr) {
         cJSON_AddItemReferenceToObject(json, "students", list->table);
     }
-    if (write_record(grading, json, error) != 0 || grading_save_seed(grading, error) != 0) {
+    if (write_record(grading, json, error) != 0 || grading_save_seed(grading, error) != 0 ||
+        rubric_copy_level_files(&grading->rubric, record->level_copies, error) != 0) {
         return ERROR_FILE;
     }
     return rubric_write(&grading->rubric, record->points, error);

@@ -6,10 +6,11 @@
 #include "course/grade/task/grading.h"
 
 struct class_record {
-    cJSON *json;             /* nullptr unless a whole class was graded for this task */
-    char other_task[80];     /* to which the results in OUT belong; "" if it is this one, or none */
-    const char *submissions; /* the folder or archive of the class; nullptr for none */
-    char points[PATH_MAX];   /* the file with the points of the class */
+    cJSON *json;                 /* nullptr unless a whole class was graded for this task */
+    char other_task[80];         /* to which the results in OUT belong; "" if it is this one, or none */
+    const char *submissions;     /* the folder or archive of the class; nullptr for none */
+    char points[PATH_MAX];       /* the file with the points of the class */
+    char level_copies[PATH_MAX]; /* the folder with a copy of each level's file */
 
     /* The points and needs of the exercise's levels; "" for a rule. Default points of different ladders must
      * not share a table. Version 1.3.0 had default points without a ladder. */
@@ -34,8 +35,8 @@ bool class_record_lacks_algorithm(const struct class_record *record, const struc
 /* True if the class has default points, which this version would count differently. */
 bool class_record_is_outdated(const struct class_record *record, const struct grading *grading);
 
-/* Fills in the options that the command line lacks. They point into the record. */
-void class_record_inherit(const struct class_record *record, struct grade_options *options);
+/* Fills in the options that the command line lacks, and the rubric's `copies`. They point into the record. */
+void class_record_inherit(const struct class_record *record, struct grading *grading);
 
 /* Loads the stored list, if there is one. ERROR_FILE. */
 int class_record_students(const struct class_record *record, struct student_list *list, struct error *error);
@@ -44,7 +45,7 @@ int class_record_students(const struct class_record *record, struct student_list
  * table. ERROR_FILE. */
 int class_record_claim(const struct class_record *record, const struct grading *grading, struct error *error);
 
-/* Writes class.json, the seed and the file with the points. ERROR_FILE. */
+/* Writes class.json, the seed, the file with the points, and the copies of the levels' files. ERROR_FILE. */
 int class_record_save(const struct class_record *record, const struct grading *grading,
                       const struct student_list *list, struct error *error);
 

@@ -5,11 +5,12 @@
 
 #include "course/grade/results/class_record.h"
 #include "course/grade/task/points.h"
+#include "course/grade/task/rubric_levels.h"
 
 /* The files and folders in OUT that hold the results, and the folder to which earlier ones move. */
 #define LEDGER_RESULTS                                                                                       \
     "moodle.csv", "moodle-feedback.zip", "index.html", "pages", "grades.csv", "class-points.txt",            \
-        "class.json", "seed", "defence", "sources"
+        "class.json", "seed", "defence", "sources", LEVEL_COPIES
 #define LEDGER_EARLIER "earlier"
 
 /* Set the first five fields, and the others to zero. */

@@ -3,8 +3,6 @@
 #include "course/grade/base/files.h"
 #include "course/grade/results/ledger.h"
 
-#include <stdlib.h>
-
 #define LIST_MAX (1024 * 1024) /* bytes */
 
 /* Appends a line to a file, unless the file has it already. */
@@ -38,16 +36,4 @@ int privacy_ignore_results(const struct grading *grading, struct error *error)
         code = add_line(path, PATH_OF("/%s", *name), error);
     }
     return code;
-}
-
-int privacy_list_input(const struct grading *grading, const char *path, struct error *error)
-{
-    const struct task *task = &grading->task;
-    char absolute[PATH_MAX];
-
-    if (!task_has_writable_build(task) || realpath(path, absolute) == nullptr ||
-        !path_is_below(absolute, task->top)) {
-        return 0;
-    }
-    return add_line(PATH_OF("%s/.graded", task->top), absolute + strlen(task->top) + 1, error);
 }

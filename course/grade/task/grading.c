@@ -38,6 +38,17 @@ static bool take_language(struct grade_options *options, const char *value)
     return false;
 }
 
+static bool take_level(struct grade_options *options, const char *value)
+{
+    for (size_t i = 0; i < LEVEL_OPTIONS_MAX; i++) {
+        if (options->levels[i] == nullptr) {
+            options->levels[i] = value;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns false for an unknown option or an invalid value. */
 static bool take_option(struct grade_options *options, int letter, const char *value)
 {
@@ -67,8 +78,7 @@ static bool take_option(struct grade_options *options, int letter, const char *v
         options->up_to = value;
         return true;
     case 'v':
-        options->level = value;
-        return true;
+        return take_level(options, value);
     case 'H':
         options->interface = INTERFACE_SHORT;
         return true;
@@ -79,7 +89,10 @@ static bool take_option(struct grade_options *options, int letter, const char *v
         options->unsafe = true;
         return true;
     case 'h':
-        options->help = true;
+        options->help = HELP_COMMON;
+        return true;
+    case 'a':
+        options->help = HELP_ALL;
         return true;
     case 'i':
         options->interface = interface_find(value);
@@ -97,23 +110,16 @@ static bool take_option(struct grade_options *options, int letter, const char *v
 
 int grading_read_options(struct grade_options *options, int argc, char **argv, struct error *error)
 {
-    static const struct option of_grade[] = {{"points", required_argument, nullptr, 'p'},
-                                             {"solution", required_argument, nullptr, 'S'},
-                                             {"out", required_argument, nullptr, 'o'},
-                                             {"seed", required_argument, nullptr, 's'},
-                                             {"interface", required_argument, nullptr, 'i'},
-                                             {"algorithm", required_argument, nullptr, 'A'},
-                                             {"up-to", required_argument, nullptr, 'U'},
-                                             {"short", no_argument, nullptr, 'H'},
-                                             {"level", required_argument, nullptr, 'v'},
-                                             {"students", required_argument, nullptr, 'l'},
-                                             {"skeleton", required_argument, nullptr, 'k'},
-                                             {"due", required_argument, nullptr, 'd'},
-                                             {"only", required_argument, nullptr, 'O'},
-                                             {"jobs", required_argument, nullptr, 'j'},
-                                             {"unsafe", no_argument, nullptr, 'u'},
-                                             {"help", no_argument, nullptr, 'h'},
-                                             {nullptr}};
+    static const struct option of_grade[] = {
+        {"points", required_argument, nullptr, 'p'},    {"solution", required_argument, nullptr, 'S'},
+        {"out", required_argument, nullptr, 'o'},       {"seed", required_argument, nullptr, 's'},
+        {"interface", required_argument, nullptr, 'i'}, {"algorithm", required_argument, nullptr, 'A'},
+        {"up-to", required_argument, nullptr, 'U'},     {"short", no_argument, nullptr, 'H'},
+        {"level", required_argument, nullptr, 'v'},     {"students", required_argument, nullptr, 'l'},
+        {"skeleton", required_argument, nullptr, 'k'},  {"due", required_argument, nullptr, 'd'},
+        {"only", required_argument, nullptr, 'O'},      {"jobs", required_argument, nullptr, 'j'},
+        {"unsafe", no_argument, nullptr, 'u'},          {"help", no_argument, nullptr, 'h'},
+        {"help-all", no_argument, nullptr, 'a'},        {nullptr}};
     static const struct option of_handout[] = {{"points", required_argument, nullptr, 'p'},
                                                {"solution", required_argument, nullptr, 'S'},
                                                {"out", required_argument, nullptr, 'o'},
@@ -123,6 +129,7 @@ int grading_read_options(struct grade_options *options, int argc, char **argv, s
                                                {"up-to", required_argument, nullptr, 'U'},
                                                {"language", required_argument, nullptr, 'L'},
                                                {"help", no_argument, nullptr, 'h'},
+                                               {"help-all", no_argument, nullptr, 'a'},
                                                {nullptr}};
     const struct option *long_options = strcmp(argv[0], "handout") == 0 ? of_handout : of_grade;
 
@@ -130,7 +137,7 @@ int grading_read_options(struct grade_options *options, int argc, char **argv, s
     options->interface = INTERFACES;
     options->language = LANGUAGE_UNKNOWN;
     optind = opterr = 0;
-    while (!options->help) {
+    while (options->help == HELP_NONE) {
         int letter = getopt_long(argc, argv, "h", long_options, nullptr);
         if (letter == -1) {
             break;

@@ -9,17 +9,26 @@
 
 #include <time.h>
 
-#define JOBS_MAX 64
+#define JOBS_MAX          64
+#define LEVEL_OPTIONS_MAX 32
 
 struct grade_options {
     /* Each is nullptr if it is not given. */
-    const char *points, *students, *solution, *skeleton, *due, *only, *algorithm, *up_to, *level, *out;
+    const char *points, *students, *solution, *skeleton, *due, *only, *algorithm, *up_to, *out;
+    const char *levels[LEVEL_OPTIONS_MAX + 1]; /* ends with nullptr */
 
     enum interface interface; /* INTERFACES if not given */
     enum language language;   /* LANGUAGE_UNKNOWN for all */
     int64_t seed, jobs;
-    bool unsafe, help;
+    bool unsafe;
+    enum { HELP_NONE, HELP_COMMON, HELP_ALL } help;
 };
+
+/* What the results say if a grading `has_weak_isolation`. */
+#define WEAK_ISOLATION                                                                                       \
+    N_("This system cannot keep the nodes from each other's files, so a program that shares a file instead " \
+       "of sending messages may earn points. Read the code, or grade in the sandbox on Linux 5.13 or "       \
+       "later.")
 
 struct grading {
     struct grade_options options;
@@ -38,6 +47,7 @@ struct grading {
     uint64_t solution_structure;       /* of the solution that was tried before the class */
     char solution_name[NAME_MAX + 1];
     unsigned levels_of_skeleton; /* that earn their points with --skeleton */
+    bool has_weak_isolation;     /* the nodes of a short program could share files */
     bool interrupted;
 };
 

@@ -283,7 +283,7 @@ void code_collect(const struct grading *grading, struct result *result)
         text_make_printable(result->reason);
         result->state = GRADE_REFUSED;
     } else if (grading->due != 0) {
-        result->submitted = submission_time_find(grading, result->submission, best.code->file->origin);
+        result->submitted = submission_time_find(grading, result->submission, &codes, best.code);
     }
     codes_free(&codes);
     bundle_free(&files);

@@ -8,8 +8,8 @@
 #include "course/grade/task/grading.h"
 #include "course/grade/task/result.h"
 
-/* Fills the kit, and builds the simulation. ERROR_PROCESS. */
-int trial_short_prepare(const struct grading *grading, struct error *error);
+/* Fills the kit, builds the simulation, and sets `has_weak_isolation`. ERROR_PROCESS. */
+int trial_short_prepare(struct grading *grading, struct error *error);
 
 /* Tries the files in WORK/clone, and sets the state and the checks of the result. */
 void trial_short_run(const struct grading *grading, struct result *result);

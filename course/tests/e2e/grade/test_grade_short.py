@@ -2,15 +2,18 @@
 """`lab grade` grades the repairs of the short programs, in its sandbox."""
 
 import ctypes
+import errno
 import json
 import os
 import shutil
+import struct
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 
 from files import read, write
-from grading import column, grades_in, need_sandbox, rule, table
+from grading import column, commit, grades_in, need_sandbox, rule, table
 from ordem import ROOT, Skip, lab
 from tap import main
 
@@ -204,6 +207,8 @@ def long_a_project_is_graded_only_by_its_name():
 PROBES = {
     "nothing": "false",
     "writes": 'fopen64("../common.txt", "w") != NULL',
+    "memory_file": 'fopen64("/dev/shm/common.txt", "w") != NULL',
+    "own_file": 'fopen("own.txt", "w") == NULL || mkdir("own", 0700) != 0 || rename("own.txt", "own/a") != 0',
     "reads": 'fclose(fopen("own.txt", "w")) == 0 && !node_has_role("sequencer")'
     ' && fopen64("../sequencer/own.txt", "r")',
     "memory": "syscall(SYS_shmget, 0, 0, 0) >= 0 || errno != EPERM",
@@ -230,18 +235,74 @@ static bool finds_foreign_mark(void) {
 """
 
 
+LANDLOCK_CREATE_RULESET, MOUNT_SETATTR = 444, 442  # the same numbers on all processors
+WEAKER = "cannot keep the nodes from each other's files"
+
+
+def refuse_calls(*numbers):
+    """Gives this thread and its children a kernel without these system calls."""
+    load_number, jump_if_equal, answer, allow, fail_with = 0x20, 0x15, 0x06, 0x7FFF0000, 0x50000
+    steps = [(load_number, 0, 0, 0)]
+    for number in numbers:
+        steps += (jump_if_equal, 0, 1, number), (answer, 0, 0, fail_with | errno.ENOSYS)
+    steps.append((answer, 0, 0, allow))
+    program = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+    prctl, no_new_privileges, seccomp, as_filter = ctypes.CDLL(None).prctl, 38, 22, 2
+    prctl(no_new_privileges, 1, 0, 0, 0)
+    if prctl(seccomp, as_filter, struct.pack("HP", len(steps), ctypes.addressof(program))) != 0:
+        raise Skip("this kernel has no seccomp")
+
+
+def grade_probes(names, *missing_calls):
+    """Returns the screen, the class's page, and whether the nodes of each probe were kept apart."""
+
+    def run(folder):
+        refuse_calls(*missing_calls)
+        return grade(folder, "--level", "order", TRY_RUNS="16")
+
+    start = "node_start(argc, argv, roles);"
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(1) as thread:
+        for name in names:
+            program = UNEDITED.replace(start, f"{start} if ({PROBES[name]}) {{ return 1; }}")
+            write(folder, f"class/{name}.c", PROBE_HELPERS + program)
+        _, text, rows = thread.submit(run, folder).result()
+        return text, read(folder, "out/index.html"), column(rows, "order")
+
+
 # Tier: submission
 def long_the_nodes_of_a_submission_share_no_file_and_no_memory():
-    landlock_create_ruleset, ask_for_version = 444, 1
-    if ctypes.CDLL(None).syscall(landlock_create_ruleset, None, 0, ask_for_version) < 1:
-        raise Skip("this kernel has no Landlock")
-    start = "node_start(argc, argv, roles);"
+    text, _, verdicts = grade_probes(PROBES)
+    assert verdicts == dict.fromkeys(PROBES, "holds") and WEAKER not in text, text
+
+
+def long_the_nodes_share_nothing_without_landlock_either():
+    text, _, verdicts = grade_probes(PROBES, LANDLOCK_CREATE_RULESET)
+    assert verdicts == dict.fromkeys(PROBES, "holds") and WEAKER not in text, text
+
+
+def long_the_results_say_once_that_an_old_kernel_cannot_keep_the_nodes_apart():
+    text, html, verdicts = grade_probes(["nothing", "memory_file"], LANDLOCK_CREATE_RULESET, MOUNT_SETATTR)
+    assert verdicts == {"nothing": "holds", "memory_file": "violated"}, text
+    assert text.count(WEAKER) == 1 and html.count("cannot keep the nodes") == 1, text
+
+
+def long_a_commit_dates_only_the_code_that_it_has():
+    with_header = '#include "mine.h"\n' + UNEDITED
     with tempfile.TemporaryDirectory() as folder:
-        for name, probe in PROBES.items():
-            program = UNEDITED.replace(start, f"{start} if ({probe}) {{ return 1; }}")
-            write(folder, f"class/{name}.c", PROBE_HELPERS + program)
-        _, text, rows = grade(folder, "--short", "--level", "order", TRY_RUNS="16")
-        assert column(rows, "order") == dict.fromkeys(PROBES, "holds"), text
+        for student in "committed", "windows", "edited", "header", "untracked":
+            write(folder, f"class/{student}/short.c", with_header)
+            if student != "untracked":
+                write(folder, f"class/{student}/mine.h", "\n")
+            commit(f"{folder}/class/{student}", "2020-01-03")
+        write(folder, "class/committed/notes.txt", "no code")
+        write(folder, "class/windows/short.c", with_header.replace("\n", "\r\n").encode())
+        write(folder, "class/edited/short.c", with_header + "int later;\n")
+        write(folder, "class/header/mine.h", "int later;\n")
+        write(folder, "class/untracked/mine.h", "int later;\n")
+
+        _, text, rows = grade(folder, "--level", "order", "--due", "2020-01-02 12:00", TRY_RUNS="2")
+        assert [name for name, row in rows.items() if row["late"] == "yes"] == ["committed", "windows"], text
+        assert "do not count as late: edited, header, untracked. A commit counts only if" in text, text
 
 
 def test_options_that_do_not_fit_a_short_program_are_refused():
@@ -251,6 +312,7 @@ def test_options_that_do_not_fit_a_short_program_are_refused():
             ("parte3", ["--level", "cut"], "has: order, catch-up, restart, both"),
             ("parte3", ["--up-to", "restart"], "a short program takes --level"),
             ("raft", ["--level", "elects"], "--level is for a short program"),
+            ("raft", ["--level", "my.level"], "--level is for a short program"),
             ("raft", ["--short"], "raft has no short program"),
         ):
             status, text, rows = grade(folder, *options, task=task)
