@@ -122,7 +122,7 @@ static int register_server(struct reference_process *reference, struct text name
     return number;
 }
 
-/* Ranks the servers of SERVERS by their positions there. */
+/* Ranks the servers of SERVERS by their positions there. A list that is refused leaves the file unchanged. */
 static int rank_members(struct reference_process *reference, struct error *error)
 {
     struct chat_members members = {};
@@ -130,10 +130,11 @@ static int rank_members(struct reference_process *reference, struct error *error
     if (config_text("SERVERS", nullptr) == nullptr) {
         return 0;
     }
+    unsigned before = reference->rule.count;
     int code = members_read(&members, nullptr, error);
 
     for (unsigned i = 1; code == 0 && i <= members.count; i++) {
-        int rank = register_server(reference, text_of(members.items[i].name), error);
+        int rank = reference_register(&reference->rule, text_of(members.items[i].name), error);
         if (rank < 0) {
             code = rank;
         } else if (rank != (int)i) {
@@ -143,7 +144,7 @@ static int rank_members(struct reference_process *reference, struct error *error
                              members.items[i].name, i, reference->path, rank);
         }
     }
-    return code;
+    return code == 0 && reference->rule.count > before ? write_ranks(reference, error) : code;
 }
 
 /* ---- the chat that is being served ---- */

@@ -4,7 +4,7 @@
  *     channels.json      {"type":"channel","target":"geral","seq":3,…}
  *     publications.json
  *     messages.json
- *     epoch.json         {"epoch":65,"server":"server2","servers":"…"}        replaced as a whole
+ *     epoch.json         {"epoch":65,"server":"server2","servers":"…",…}      replaced as a whole
  *     idle.json          {"type":"reign","body":"server2","seq":9,…}          the same; it may be missing
  *
  * A change is appended to the file of its type. All changes of one turn of the loop are flushed together
@@ -46,6 +46,13 @@ struct store_file {
     struct buffer pending; /* lines that the next commit appends */
 };
 
+/* What epoch.json has beside the promise. Each part may be empty: on a volume, and in the data of earlier
+ * versions. */
+struct store_group {
+    struct buffer server, servers; /* the owner's NODE_ID, and the names in its SERVERS (membership.c) */
+    struct buffer generations;     /* "server1=2,server3=1"; see replication_folders.c */
+};
+
 /* A zeroed store is closed and has nothing to commit. */
 struct chat_store {
     char folder[STORE_PATH_MAX];
@@ -57,7 +64,9 @@ struct chat_store {
     int64_t flushed;                        /* seq of the last change on disk */
     int64_t promised;                       /* the epoch on disk */
     int64_t promise;                        /* the epoch for the next commit */
-    struct buffer server, servers;          /* its NODE_ID, and the names in its SERVERS; or empty */
+    struct store_group stored_group;        /* that on disk */
+    struct store_group group;               /* that for the next commit; it needs a promise */
+    bool has_new_group;                     /* the two may differ */
     struct change *idle_set;                /* that on disk (replication_idle.c); a reference, or nullptr */
     struct change *next_idle_set;           /* that for the next commit; the same */
 };
@@ -67,19 +76,22 @@ struct chat_store {
 int store_open(struct chat_store *store, const char *folder, const char *const names[STORE_FILES],
                struct log *log, struct chat *chat, struct error *error);
 
-/* Records whose promises these are. A volume has no such names, nor has a folder of version 2.0.0. */
-void store_claim(struct chat_store *store, const char *server, const char *servers);
-
-/* Queue a change, a promised epoch or an idle set for the next commit. */
+/* Queue a change, a promised epoch, an idle set or a part of the group for the next commit. The promise 0
+ * also empties the group. */
 void store_record(struct chat_store *store, const struct change *change);
 void store_promise(struct chat_store *store, int64_t epoch);
 void store_idle_set(struct chat_store *store, struct change *set);
+void store_members(struct chat_store *store, const char *server, const char *servers);
+void store_generation(struct chat_store *store, struct text server, int64_t generation);
+
+/* Returns the last generation that was queued for this server, or 0. */
+int64_t store_find_generation(const struct chat_store *store, struct text server);
 
 /* Marks `gone`, the changes after `seq`, for the next commit to set aside.
  * Returns their folder, or "" if none was on disk. */
 const char *store_cut(struct chat_store *store, int64_t seq, const struct change_list *gone);
 
-/* Returns true if the last promise and the last idle set are on disk. */
+/* Returns true if the last promise, its group and the last idle set are on disk. */
 bool store_has_promised(const struct chat_store *store);
 
 bool store_is_dirty(const struct chat_store *store);

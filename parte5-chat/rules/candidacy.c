@@ -4,12 +4,15 @@
  * election (bully.c). It has taken over, and enough servers follow it (replication.c). candidacy_stage says
  * how far a server has come. It *may serve* from the second test on, and accepts writes after the third.
  *
+ * A server that recovers into an existing chat needs the answers of all servers for a takeover. So it fails
+ * the first test while it misses one of them, and while it hears a primary.
+ *
  * It guarantees: a server that fails the first test does not keep another from passing the second. */
 #include "parte5-chat/rules/candidacy.h"
 
 enum candidacy_stage candidacy_stage(const struct candidacy *candidacy, uint64_t now_ms)
 {
-    if (candidacy->is_disabled || !fitness_may_lead(&candidacy->fitness)) {
+    if (candidacy->is_disabled || candidacy->defers || !fitness_may_lead(&candidacy->fitness)) {
         return CANDIDACY_WITHDRAWN;
     }
     if (!bully_may_serve(&candidacy->bully, now_ms)) {
@@ -37,6 +40,8 @@ void candidacy_tick(struct candidacy *candidacy, struct fitness_links links, uin
     links.primary = known_primary(candidacy);
     links.is_in_sync = replication->in_sync;
     fitness_tick(&candidacy->fitness, &links, now_ms);
+    candidacy->defers = replication_joins_a_chat(replication) &&
+                        (links.primary != NO_SERVER || links.in_touch != replication->options.peers);
 
     /* A stronger live server may be leading, and cannot tell this one that it has dropped it. */
     if (candidacy->fitness.verdict == FITNESS_NO_PRIMARY) {
@@ -53,7 +58,9 @@ void candidacy_tick(struct candidacy *candidacy, struct fitness_links links, uin
 void candidacy_hear(struct candidacy *candidacy, const struct coordination_message *message, uint64_t now_ms,
                     struct coordinations *out)
 {
-    if (fitness_hear(&candidacy->fitness, message)) {
+    bool ignores = candidacy->defers && message->type == MESSAGE_ELECTION;
+
+    if (fitness_hear(&candidacy->fitness, message) && !ignores) {
         bully_hear(&candidacy->bully, message, now_ms, out);
     }
 }

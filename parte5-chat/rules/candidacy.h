@@ -12,6 +12,7 @@ struct candidacy {
     struct bully bully;
     struct replication *replication; /* not owned */
     bool is_disabled; /* its disk has failed, its machine has lost its address, or it holds another chat */
+    bool defers;      /* it is recovering, and leaves the election to the others */
 };
 
 enum candidacy_stage {

@@ -6,13 +6,17 @@
  * Until then it follows no primary. Afterwards it answers only a candidate whose log is as advanced as those.
  * It stores its promise once its own log is, so a restart in between begins the recovery again.
  *
- * A recovering candidate needs the answers of all servers, and then a new epoch (replication_takeover.c).
+ * A server with a promise recovers, too, if its folder is superseded (replication_folders.c), or if its
+ * SERVERS have grown (membership.c).
+ *
+ * A recovering candidate needs the answers of all servers, and then a new epoch (replication_takeover.c). So
+ * it leaves the election to the others if it can (candidacy.c).
  *
  * It guarantees: an acknowledged write is not lost as long as one server has kept it. With QUORUM=majority,
  * that holds while only a minority is recovering.
  *
- * It does not guarantee anything for an old copy of a disk that still has its promise. It assumes that a
- * message from before the loss does not arrive after later messages of the same sender.
+ * It does not guarantee anything for an old copy of the current folder that still has its promise. It assumes
+ * that a message from before the loss does not arrive after later messages of the same sender.
  *
  * The cost: such a server counts only after it has met every other server, or an operator has given that up.
  *
@@ -62,8 +66,10 @@ static void note_new_chat(struct replication *replication, const struct replicat
 
     if (is_ask_of_empty_server(message) && message->epoch % EPOCHS_APART == message->from) {
         recovery->empty_epoch = message->epoch;
-    } else if (message->type == MESSAGE_PING && message->epoch == recovery->empty_epoch) {
+    } else if (message->type == MESSAGE_PING && message->epoch == recovery->empty_epoch &&
+               recovery->needs_generation) {
         recovery->heard = replication->options.peers;
+        recovery->needs_generation = false;
     }
 }
 
@@ -78,16 +84,21 @@ void replication_note_peer(struct replication *replication, const struct replica
     if (!recovery->is_active || message->type == MESSAGE_FETCH) { /* a FETCH may name an earlier change */
         return;
     }
+    if (message->receiver_generation < replication->generation) {
+        return; /* the peer may still take changes from an earlier folder of this server */
+    }
     if (!(recovery->heard & SERVER_BIT(message->from)) || log_end_is_further(*noted, end)) {
         *noted = end;
     }
     recovery->heard |= SERVER_BIT(message->from);
     note_new_chat(replication, message);
+    replication_take_generation(replication);
 }
 
 /* Each server replies to an ASK, with an ANSWER or a REFUSE. */
 void replication_tick_recovery(struct replication *replication, struct replication_actions *out)
 {
+    replication_check_recovery(replication, out); /* the last message may have had an outdated epoch */
     uint64_t unheard = replication->recovery.is_active ? unheard_peers(replication) : 0;
 
     for (unsigned peer = first_peer(replication); peer <= SERVERS_MAX; peer = next_peer(replication, peer)) {
@@ -119,10 +130,15 @@ bool replication_must_abstain(const struct replication *replication, const struc
 
 void replication_end_recovery(struct replication *replication, struct replication_actions *out)
 {
-    if (replication->recovery.is_active) {
-        replication->recovery.is_active = false;
+    if (!replication->recovery.is_active) {
+        return;
+    }
+    replication_store_own_generation(replication, out);
+    if (!replication->recovery.has_promise) {
+        replication_store_list(replication, out);
         replication_add(out, REPLICATION_PROMISE, NULL)->epoch = replication->epoch;
     }
+    replication->recovery = (struct recovery_state){0};
 }
 
 void replication_check_recovery(struct replication *replication, struct replication_actions *out)
@@ -145,9 +161,11 @@ bool replication_recover_without(struct replication *replication, struct text na
         unsigned peer = replication_find_server(replication, text_trim(text_take(&names, ',')));
         if (needed & SERVER_BIT(peer)) {
             recovery->heard |= SERVER_BIT(peer);
+            recovery->given_up |= SERVER_BIT(peer);
             recovery->logs[peer] = (struct log_end){0};
             was_waiting = true;
         }
     }
+    replication_take_generation(replication);
     return was_waiting;
 }

@@ -46,6 +46,14 @@ struct fitness_links server_describe_links(const struct server *server)
     return links;
 }
 
+uint64_t server_recovery_misses(const struct server *server)
+{
+    if (!replication_joins_a_chat(&server->replication)) {
+        return 0;
+    }
+    return replication_recovery_needs(&server->replication) & ~server_describe_links(server).in_touch;
+}
+
 struct server_route server_route_to(struct server *server, unsigned peer)
 {
     struct replicated_state *state = server->replicated;
@@ -88,7 +96,8 @@ static void greet(struct server *server, unsigned peer)
                                           .chat_id = text_of(own->id.text),
                                           .standing = own->standing,
                                           .has_broker = server->broker_link.is_up,
-                                          .blocked = is_blocked(&server->replicated->links[peer])};
+                                          .blocked = is_blocked(&server->replicated->links[peer]),
+                                          .waits_for = servers_to_wire(server_recovery_misses(server))};
 
     buffer_clear(encoded);
     (void)chat_message_encode(&greeting, CHAT_ANSWER, CHAT_MESSAGEPACK, CHAT_PEER_MESSAGE_MAX, encoded,
@@ -130,6 +139,7 @@ bool server_hear_greeting(struct server *server, const struct text *frames, size
     }
     link->peer_is_blocked = greeting->blocked;
     link->has_broker = greeting->has_broker;
+    link->waits_for = servers_from_wire(greeting->waits_for);
     link->quiet_ms = link->greeting_age_ms = 0;
     text_copy(identity->id.text, sizeof identity->id.text, greeting->chat_id);
     identity->standing = (enum chat_standing)greeting->standing;
@@ -155,6 +165,7 @@ static void tick_link(struct server *server, unsigned peer, uint64_t passed_ms)
     if (link->greeting_age_ms >= state->timeout_ms) {
         link->greetings = 0;
         link->has_broker = false;
+        link->waits_for = 0;
         state->identities[peer] = (struct identity){};
     }
     link->return_path_ms = uses_return_path(link) ? link->return_path_ms + passed_ms : 0;

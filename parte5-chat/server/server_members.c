@@ -41,23 +41,28 @@ static void watch_backup(struct server *server, unsigned peer, uint64_t passed_m
     }
 }
 
+static void add_names(const struct server *server, uint64_t servers, struct buffer *names)
+{
+    for (unsigned number = 1; number <= server->members.count; number++) {
+        if (servers & SERVER_BIT(number)) {
+            buffer_add_string(names, names->length > 0 ? ", " : "");
+            buffer_add_string(names, server->members.items[number].name);
+        }
+    }
+}
+
 static void log_recovery_wait(struct server *server, uint64_t peers)
 {
     struct log *log = &server->process.log;
     struct buffer names = {};
 
-    for (unsigned peer = 1; peer <= server->members.count; peer++) {
-        if (peers & SERVER_BIT(peer)) {
-            buffer_add_string(&names, names.length > 0 ? ", " : "");
-            buffer_add_string(&names, server->members.items[peer].name);
-        }
-    }
+    add_names(server, peers, &names);
     if (log_begin(log, LOG_INFO, "elect")) {
         log_string(log, "state", "waits");
         log_text(log, "server", buffer_text(&names));
         log_string(log, "reason",
-                   N_("may have writes that this server has lost: start it, or give it up (parte5 give-up)"));
-        log_sentence(log, "started without complete data, and does not count yet: waiting for %s",
+                   N_("may have writes that this server lacks: start it, or give it up (parte5 give-up)"));
+        log_sentence(log, "may have incomplete data, and does not count yet: waiting for %s",
                      buffer_string(&names));
         log_end(log);
     }
@@ -83,6 +88,29 @@ static void watch_recovery(struct server *server, uint64_t passed_ms)
     }
 }
 
+/* Prepares the refusal for clients if a majority is running, but one of its servers cannot recover. */
+static void explain_recovery(struct server *server)
+{
+    struct replicated_state *state = server->replicated;
+    uint64_t running = server_describe_links(server).in_touch | SERVER_BIT(server->self);
+
+    state->recovery_refusal[0] = '\0';
+    for (unsigned number = 1; number <= server->members.count; number++) {
+        uint64_t missing =
+            number == server->self ? server_recovery_misses(server) : state->links[number].waits_for;
+        if ((running & SERVER_BIT(number)) && missing != 0 &&
+            replication_is_quorum(&server->replication, running)) {
+            struct buffer names = {};
+            add_names(server, missing, &names);
+            snprintf(state->recovery_refusal, sizeof state->recovery_refusal, CHAT_RECOVERING,
+                     server->members.items[number].name, buffer_string(&names));
+            text_make_printable(state->recovery_refusal); /* a name may have been cut */
+            buffer_free(&names);
+            return;
+        }
+    }
+}
+
 /* A mute server neither asks nor listens. A backup misses its primary a little before the election does, so
  * that the log has the cause before the effect. */
 void server_watch_members(struct server *server, uint64_t passed_ms)
@@ -104,6 +132,7 @@ void server_watch_members(struct server *server, uint64_t passed_ms)
                                   server->leader));
     }
     watch_recovery(server, passed_ms);
+    explain_recovery(server);
     for (unsigned peer = 1; peer <= server->members.count; peer++) {
         if (peer != server->self) {
             watch_backup(server, peer, passed_ms);
@@ -230,7 +259,11 @@ const char *server_waiting_reason(const struct server *server)
     uint64_t patience_ms = state->waits_for_majority ? state->timeout_ms : takeover_ms;
     bool is_stuck = state->waits_since_ms > 0 && now_ms - state->waits_since_ms >= patience_ms;
     bool just_fell_silent = server_is_mute(server) && now_ms - server->disk_since_ms < takeover_ms;
+    bool is_held_up = is_stuck || state->recovery_wait_ms >= state->timeout_ms;
 
+    if (is_held_up && state->recovery_refusal[0] != '\0') {
+        return state->recovery_refusal;
+    }
     if (is_stuck && server->replication.awaited == 0) { /* the wait for a reconnect ends by itself */
         return state->waits_for_majority ? CHAT_NO_MAJORITY : state->wait_refusal;
     }

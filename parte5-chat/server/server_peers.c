@@ -214,7 +214,13 @@ static void hear_replication(struct server *server, const struct replication_mes
         if (message->type == MESSAGE_FETCH) {
             server->replicated->sent_seq[message->from] = CHANGE_NO_SEQ; /* a fetching peer owes no ACK */
         }
+        bool was_recovering = server->replication.recovery.is_active;
         replication_hear(&server->replication, message, server_rules_ms(server), &actions);
+        if (!was_recovering && server->replication.recovery.is_active) {
+            log_say(&server->process.log, LOG_WARNING, "connect",
+                    "this server has run in another folder since it last used %s, so it recovers first",
+                    server->store.folder);
+        }
         server_do_replication(server, &actions);
         server_hear_primary(server, message->from);
     }

@@ -32,6 +32,7 @@ struct server_link {
     uint64_t greeting_age_ms;
     bool has_broker;
     bool peer_is_blocked; /* the peer cannot connect to this server */
+    uint64_t waits_for;   /* the peer's server_recovery_misses */
 };
 
 /* The socket and the first frames of a message to a peer. */
@@ -78,6 +79,7 @@ struct replicated_state {
 
     uint64_t recovery_wait_ms;  /* how long this recovering backup has had no primary */
     uint64_t recovery_reported; /* the set of peers for which the log says that it waits */
+    char recovery_refusal[300]; /* names a running server that cannot recover; or "" */
 
     struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */
     struct identity identities[SERVERS_MAX + 1]; /* by number, including this server's */
@@ -117,6 +119,9 @@ void server_drop_batches(struct server *server);
 
 struct server_route server_route_to(struct server *server, unsigned peer);
 struct fitness_links server_describe_links(const struct server *server);
+
+/* Returns the peers that this server needs for its recovery, and does not reach. A new chat has none. */
+uint64_t server_recovery_misses(const struct server *server);
 
 /* Handles the frames that arrive at the listener. Returns false if they are not a greeting. */
 bool server_hear_greeting(struct server *server, const struct text *frames, size_t count);

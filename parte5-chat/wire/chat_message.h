@@ -47,6 +47,9 @@
 #define CHAT_MISSING_SERVERS                                                                                 \
     "nothing is written until these are back, which may have what was acknowledged last: "
 
+/* A majority runs, but the first server does not count until it has met those that are named after it. */
+#define CHAT_RECOVERING "nothing is written until %s has recovered its data; it waits for: %s"
+
 /* The server is overloaded. */
 #define CHAT_TOO_MANY  "too many wait already"
 #define CHAT_NO_MEMORY "no memory for that at this moment"
@@ -173,7 +176,7 @@ struct chat_message {
 
     int64_t to_rank; /* the server that the sender wants to reach */
     int64_t from, epoch, seq, last_epoch, committed, ack_ms, after_seq, after_epoch; /* of the replication */
-    int64_t lacked_seq;
+    int64_t lacked_seq, generation, to_generation, list_digest;
     bool counted, whole;
     int64_t idle_epoch, idle_seq, idle_set; /* the lowest bit of `idle_set` is the first server */
     int64_t timeout_ms;                     /* of a list: see struct coordination_message */
@@ -182,6 +185,7 @@ struct chat_message {
     struct text chat_id;      /* between servers; see identity.h */
     int64_t standing;         /* a greeting: an enum chat_standing */
     bool has_broker, blocked; /* a greeting; see server_links.c */
+    int64_t waits_for;        /* a greeting: a set of servers, like `idle_set` */
 
     enum change_type type; /* only in an item of `changes`, as are the next three */
     struct text target, body;

@@ -154,14 +154,12 @@ static enum chat_service service_of_change(enum change_type type)
     }
 }
 
-/* Servers are numbered from 1, so a set never uses its bit 0. The wire leaves that bit out: a set with server
- * 63 then still fits into a signed number. */
-static int64_t servers_to_wire(uint64_t servers)
+int64_t servers_to_wire(uint64_t servers)
 {
     return (int64_t)(servers >> 1);
 }
 
-static uint64_t servers_from_wire(int64_t number)
+uint64_t servers_from_wire(int64_t number)
 {
     return (uint64_t)number << 1;
 }
@@ -175,6 +173,8 @@ struct chat_message message_from_replication(const struct replication_message *s
                                    .epoch = source->epoch,
                                    .seq = source->seq,
                                    .last_epoch = source->last_epoch,
+                                   .generation = source->generation,
+                                   .to_generation = source->receiver_generation,
                                    .idle_epoch = source->idle_set.epoch,
                                    .idle_seq = source->idle_set.seq,
                                    .idle_set = servers_to_wire(source->idle_set.servers)};
@@ -198,6 +198,7 @@ struct chat_message message_from_replication(const struct replication_message *s
         message.committed = source->ping.committed;
         message.counted = source->ping.gets_changes;
         message.ack_ms = source->ping.in_sync_at_ms;
+        message.list_digest = source->ping.list_digest;
     }
     return message;
 }
@@ -220,6 +221,8 @@ bool replication_from_message(const struct chat_message *message, struct replica
                                            .epoch = message->epoch,
                                            .seq = message->seq,
                                            .last_epoch = message->last_epoch,
+                                           .generation = message->generation,
+                                           .receiver_generation = message->to_generation,
                                            .idle_set = {message->idle_epoch, message->idle_seq,
                                                         servers_from_wire(message->idle_set)}};
     if (type == MESSAGE_ANSWER) {
@@ -230,7 +233,8 @@ bool replication_from_message(const struct chat_message *message, struct replica
     } else if (type == MESSAGE_ACK) {
         result->ack.sent_ms = message->ack_ms;
     } else if (type == MESSAGE_PING) {
-        result->ping = (struct ping_fields){message->committed, message->counted, message->ack_ms};
+        result->ping =
+            (struct ping_fields){message->committed, message->counted, message->ack_ms, message->list_digest};
     }
     return true;
 }

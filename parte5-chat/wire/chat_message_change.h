@@ -30,6 +30,11 @@ size_t history_that_fits(struct change *const *changes, size_t count, enum chat_
 void change_to_json(const struct change *change, struct buffer *out);
 int change_from_json(struct text json, struct change *fields, struct buffer *unpacked, struct error *error);
 
+/* Servers are numbered from 1, so a set never uses its bit 0. The wire leaves that bit out: a set with server
+ * 63 then still fits into a signed number. */
+int64_t servers_to_wire(uint64_t servers);
+uint64_t servers_from_wire(int64_t number);
+
 struct chat_message message_from_replication(const struct replication_message *source);
 
 /* Returns false if the message is not for the replication. */

@@ -107,8 +107,8 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
         return (struct service){"list", .answer = BIT(LIST), .answer_optional = BIT(TIMEOUT) | BIT(CHAT_ID)};
     case SERVICE_HEARTBEAT:
         return (struct service){"heartbeat", .request = BIT(USER), .request_optional = BIT(MESSAGE),
-                                .answer_optional =
-                                    BIT(FROM) | BIT(STANDING) | BIT(HAS_BROKER) | BIT(BLOCKED)};
+                                .answer_optional = BIT(FROM) | BIT(STANDING) | BIT(HAS_BROKER) |
+                                                   BIT(BLOCKED) | BIT(WAITS_FOR)};
 
     case SERVICE_CLOCK:
         return (struct service){"clock", .request_optional = BIT(FROM) | BIT(EPOCH) | BIT(ROUND),
@@ -152,7 +152,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
         return (struct service){"replicate_refuse", .request = REPLICATION};
     case SERVICE_REPLICATE_PING:
         return (struct service){"replicate_ping", .request = REPLICATION | BIT(COMMITTED) | BIT(COUNTED),
-                                .request_optional = BIT(SAID) | IDLE};
+                                .request_optional = BIT(SAID) | BIT(LIST_DIGEST) | IDLE};
     case SERVICE_ERROR:
     case SERVICE_COUNT:
         break;
@@ -171,6 +171,9 @@ struct field_sets chat_field_sets(enum chat_service service, enum chat_direction
     bool between_servers = (fields.request | fields.request_optional | fields.answer_optional) & BIT(FROM);
     uint64_t common = ALWAYS | (between_servers ? BIT(TO_RANK) | BIT(CHAT_ID) : 0);
 
+    if ((fields.request & REPLICATION) == REPLICATION) {
+        fields.request_optional |= BIT(GENERATION) | BIT(TO_GENERATION);
+    }
     if (direction == CHAT_REQUEST) {
         return (struct field_sets){fields.request, fields.request | fields.request_optional | common,
                                    IGNORABLE & ~fields.request};

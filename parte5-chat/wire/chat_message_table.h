@@ -71,6 +71,10 @@ enum field_kind {
     X(STANDING, "standing", FIELD_NUMBER, standing, 0, STANDING_SERVED)                                      \
     X(HAS_BROKER, "has_broker", FIELD_FLAG, has_broker, 0, 0)                                                \
     X(BLOCKED, "blocked", FIELD_FLAG, blocked, 0, 0)                                                         \
+    X(WAITS_FOR, "waits_for", FIELD_NUMBER, waits_for, 0, INT64_MAX)                                         \
+    X(GENERATION, "generation", FIELD_NUMBER, generation, 0, EPOCH_MAX)                                      \
+    X(TO_GENERATION, "to_generation", FIELD_NUMBER, to_generation, 0, EPOCH_MAX)                             \
+    X(LIST_DIGEST, "list_digest", FIELD_NUMBER, list_digest, 0, UINT32_MAX)                                  \
     X(TYPE, "type", FIELD_TYPE, type, 0, 0)                                                                  \
     X(TARGET, "target", FIELD_NAME, target, 0, 0)                                                            \
     X(BODY, "body", FIELD_TEXT, body, 0, CHAT_BODY_MAX)                                                      \

@@ -41,6 +41,9 @@ static const struct reason outages[] = {
     {CHAT_NO_ANSWER, N_("no server answered in time")},
     {CHAT_MISSING_SERVERS "%s", N_("writes must wait for these servers, which may have the latest data: %s")},
     {CHAT_NO_MAJORITY, N_("writes must wait until a majority of the servers is available")},
+    {CHAT_RECOVERING,
+     N_("writes must wait until %s has recovered its data. It needs these servers: %s. Start "
+        "them, or give them up (parte5 give-up)")},
     {CHAT_DISK_FULL, N_("the server's disk is full: writes resume when it has space")},
     {CHAT_DISK_LOST, N_("the server's disk has failed, so it accepts no more writes")},
     {nullptr},
@@ -84,10 +87,11 @@ bool refusal_is_outage(const struct chat_message *answer)
 
 bool refusal_is_temporary(const struct chat_message *answer)
 {
-    static const char *const reasons[] = {CHAT_NO_PRIMARY, CHAT_NO_MAJORITY, CHAT_NO_SERVER, CHAT_NO_ANSWER};
+    static const char *const reasons[] = {CHAT_NO_PRIMARY, CHAT_NO_MAJORITY, CHAT_RECOVERING, CHAT_NO_SERVER,
+                                          CHAT_NO_ANSWER};
 
     for (size_t i = 0; i < COUNT_OF(reasons) && answer->status == STATUS_ERROR; i++) {
-        if (text_is(refusal_reason(answer), reasons[i])) {
+        if (sentence_matches(reasons[i], refusal_reason(answer))) {
             return true;
         }
     }

@@ -127,10 +127,10 @@ static void check_equal(const struct chat *a, const struct chat_server *server)
 
 static void check_disk(const struct chat_server *server)
 {
-    bool same = server->disk.count == server->chat.changes.count;
+    bool same = server->folder.changes.count == server->chat.changes.count;
 
-    for (size_t i = 0; i < server->disk.count && same; i++) {
-        same = server->disk.items[i] == server->chat.changes.items[i];
+    for (size_t i = 0; i < server->folder.changes.count && same; i++) {
+        same = server->folder.changes.items[i] == server->chat.changes.items[i];
     }
     if (!same) {
         recorder_violation(CHAT_EQUAL, _("the disk of %s differs from its memory"), server->name);

@@ -37,10 +37,17 @@ void chat_pause(struct chat_server *server)
 void chat_erase(struct chat_server *server)
 {
     chat_server_crash(server);
-    change_list_free(&server->disk);
-    change_unref(server->idle_set);
-    server->idle_set = nullptr;
-    server->promised = 0;
+    chat_folder_empty(&server->folder);
+}
+
+/* Stops the server. It will start in its other folder, which is empty the first time. */
+void chat_swap_folders(struct chat_server *server)
+{
+    struct chat_folder left = server->folder;
+
+    chat_server_crash(server);
+    server->folder = server->other_folder;
+    server->other_folder = left;
 }
 
 static void inflict(struct chat_world *world, struct chat_server *server, enum server_fault fault)

@@ -131,8 +131,8 @@ static void do_action(struct chat_world *world, struct chat_server *server, stru
         break;
     case REPLICATION_CUT:
         RECORD(RECORD_MAIN, _("%s discards its changes after number %lld"), name, (long long)action->seq);
-        while (server->disk.count > (size_t)action->seq) {
-            change_unref(server->disk.items[--server->disk.count]);
+        while (server->folder.changes.count > (size_t)action->seq) {
+            change_unref(server->folder.changes.items[--server->folder.changes.count]);
         }
         break;
     case REPLICATION_WAITING:
@@ -140,20 +140,26 @@ static void do_action(struct chat_world *world, struct chat_server *server, stru
         break;
     case REPLICATION_PROMISE:
         /* A promise survives a crash. With a lease, the volume keeps the epoch instead. */
-        INVARIANT(world->options.leased || action->epoch > server->promised);
-        server->promised = action->epoch;
+        INVARIANT(world->options.leased || action->epoch > server->folder.promised);
+        server->folder.promised = action->epoch;
         break;
     case REPLICATION_IDLE_SET:
-        change_unref(server->idle_set);
-        server->idle_set = change_ref(action->change);
+        change_unref(server->folder.idle_set);
+        server->folder.idle_set = change_ref(action->change);
+        break;
+    case REPLICATION_GENERATION:
+        server->folder.generations[action->to] = action->generation;
+        break;
+    case REPLICATION_MEMBERSHIP:
+        server->folder.servers = world->listed;
         break;
     case REPLICATION_RECORD:
-        INVARIANT(action->change->seq == (int64_t)server->disk.count + 1); /* the disk has no gap */
-        change_list_add(&server->disk, action->change);
+        INVARIANT(action->change->seq == (int64_t)server->folder.changes.count + 1); /* the disk has no gap */
+        change_list_add(&server->folder.changes, action->change);
         break;
     case REPLICATION_ANSWER:
         /* A server flushes a change before it acknowledges the change. */
-        INVARIANT(action->change->seq <= (int64_t)server->disk.count);
+        INVARIANT(action->change->seq <= (int64_t)server->folder.changes.count);
         answer(world, server, action->change, false);
         break;
     case REPLICATION_PUBLISH:
@@ -346,11 +352,52 @@ static void tick(struct chat_world *world, struct chat_server *server)
     }
 }
 
+static const struct text names[SERVERS_MAX + 1] = {{"", 0},        {"server1", 7}, {"server2", 7},
+                                                   {"server3", 7}, {"server4", 7}, {"server5", 7}};
+
+static void add_list(uint64_t servers, struct buffer *list)
+{
+    for (unsigned i = 1; i <= CHAT_SERVERS_MAX; i++) {
+        if (servers & SERVER_BIT(i)) {
+            buffer_add_string(list, list->length > 0 ? "," : "");
+            buffer_add_text(list, names[i]);
+        }
+    }
+}
+
+static enum membership_change compare_members(const struct chat_world *world,
+                                              const struct chat_server *server)
+{
+    struct buffer stored = {};
+    struct buffer current = {};
+
+    add_list(server->folder.servers, &stored);
+    add_list(world->listed, &current);
+    enum membership_change change = membership_compare(buffer_text(&stored), buffer_text(&current));
+    buffer_free(&stored);
+    buffer_free(&current);
+    return change;
+}
+
+void chat_folder_empty(struct chat_folder *folder)
+{
+    change_list_free(&folder->changes);
+    change_unref(folder->idle_set);
+    *folder = (struct chat_folder){};
+}
+
+/* As in server_start_afresh and store_open: a promise needs a log, and the rest of epoch.json needs a
+ * promise. */
+static void open_folder(struct chat_folder *folder)
+{
+    if (folder->changes.count == 0 || folder->promised == 0) {
+        *folder = (struct chat_folder){folder->changes, .idle_set = folder->idle_set};
+    }
+}
+
 /* Loads the disk. With a lease, the replication has no peers. */
 static void start_replication(struct chat_world *world, struct chat_server *server)
 {
-    static const struct text names[SERVERS_MAX + 1] = {{"", 0},        {"server1", 7}, {"server2", 7},
-                                                       {"server3", 7}, {"server4", 7}, {"server5", 7}};
     struct replication_options options = {.self = server->number,
                                           .patience_ms = server->patience_ms,
                                           .majority = world->options.majority,
@@ -358,17 +405,17 @@ static void start_replication(struct chat_world *world, struct chat_server *serv
                                           .fetch_max = world->options.fetch_max};
 
     if (!world->options.leased) {
-        options.peers = chat_all_servers(world) & ~SERVER_BIT(server->number);
+        open_folder(&server->folder);
+        options.peers = world->listed & ~SERVER_BIT(server->number);
         options.names = names;
-        if (server->disk.count == 0) { /* as in server_start_afresh */
-            server->promised = 0;
-        }
-        options.promised = server->promised;
-        options.idle_set = server->idle_set;
+        options.promised = server->folder.promised;
+        options.idle_set = server->folder.idle_set;
+        memcpy(options.generations, server->folder.generations, sizeof options.generations);
+        options.membership = compare_members(world, server);
     }
     chat_free(&server->chat);
-    for (size_t i = 0; i < server->disk.count; i++) {
-        chat_apply(&server->chat, server->disk.items[i]);
+    for (size_t i = 0; i < server->folder.changes.count; i++) {
+        chat_apply(&server->chat, server->folder.changes.items[i]);
     }
     replication_init(&server->replication, &options, &server->chat, chat_local_ms(world, server));
     server->replication.in_sync = world->options.variant == CHAT_IGNORES_IN_SYNC;
@@ -379,14 +426,14 @@ static void start_rules(struct chat_world *world, struct chat_server *server)
 {
     uint64_t now_ms = chat_local_ms(world, server);
     bool ignores_drift = world->options.variant == CHAT_IMPATIENT_LEASE;
-    struct bully_options bully = {server->number, chat_all_servers(world), server->timeout_ms,
+    struct bully_options bully = {server->number, world->listed, server->timeout_ms,
                                   .answer_ms = server->patience_ms};
     struct lease_options lease = {server->number, CHAT_LEASE_MS, ignores_drift ? 0 : CHAT_DRIFT_PPM};
+    struct fitness_options fitness = {server->number, (unsigned)__builtin_popcountll(world->listed),
+                                      world->options.majority, server->timeout_ms};
 
-    server->candidacy.replication = &server->replication;
+    server->candidacy = (struct candidacy){.fitness = {fitness}, .replication = &server->replication};
     bully_init(&server->candidacy.bully, &bully, now_ms);
-    server->candidacy.fitness = (struct fitness){
-        {server->number, world->options.servers, world->options.majority, server->timeout_ms}};
     lease_init(&server->lease, &lease, now_ms);
     start_replication(world, server);
     server->full = false;
@@ -395,6 +442,11 @@ static void start_rules(struct chat_world *world, struct chat_server *server)
 void chat_server_start(struct chat_world *world, struct chat_server *server)
 {
     assert(!server->up);
+    if (!(world->listed & SERVER_BIT(server->number)) ||
+        compare_members(world, server) == MEMBERSHIP_REFUSED) {
+        RECORD(RECORD_MAIN, _("server%u exits, because SERVERS contradicts its data"), server->number);
+        return;
+    }
     server->up = true;
     start_rules(world, server);
     tick_later(world, server, random_below(&world->random, CHAT_TICK_MS));

@@ -26,8 +26,8 @@ static void handle_lock(struct chat_world *world, const struct chat_event *event
 
 void chat_volume_load(const struct chat_world *world, struct chat_server *server)
 {
-    change_list_free(&server->disk);
-    change_list_copy(&server->disk, &world->volume.chat.changes, 0);
+    change_list_free(&server->folder.changes);
+    change_list_copy(&server->folder.changes, &world->volume.chat.changes, 0);
 }
 
 /* Sends the actions to the volume, and empties `list`. A commit may be slow, and may arrive after the server

@@ -110,7 +110,7 @@ static void record_old(struct chat_world *world, struct change *change, int64_t 
     change->seq = seq;
     change->epoch = OLD_EPOCH;
     for (unsigned i = 2; i <= world->options.servers; i++) {
-        change_list_add(&world->servers[i].disk, change);
+        change_list_add(&world->servers[i].folder.changes, change);
     }
     change_unref(change);
 }
@@ -164,6 +164,7 @@ void chat_world_begin(struct chat_world *world, const struct chat_options *optio
                                  .random = {random_mix(options->seed, 0xB40CE4)},
                                  .now_ms = 1000,
                                  .faulty = !options->calm};
+    world->listed = chat_all_servers(world);
     world->fault_gap_ms = fault_gaps_ms[random_below(&world->random, COUNT_OF(fault_gaps_ms))];
     world->quick_lock = chat_once_in(world, 2);
     reference_init(&world->reference, choose_timeout(world, CHAT_TIMEOUT_MS, 8), world->now_ms);
@@ -261,8 +262,8 @@ void chat_world_finish(struct chat_world *world, uint64_t timeout_ms)
     for (unsigned i = 1; i <= world->options.servers; i++) {
         chat_free_events(world->servers[i].inbox);
         chat_free(&world->servers[i].chat);
-        change_list_free(&world->servers[i].disk);
-        change_unref(world->servers[i].idle_set);
+        chat_folder_empty(&world->servers[i].folder);
+        chat_folder_empty(&world->servers[i].other_folder);
     }
     chat_free(&world->volume.chat);
     chat_free_events(world->events);

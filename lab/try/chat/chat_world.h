@@ -138,6 +138,15 @@ struct chat_event {
     struct change *change; /* a reference, or nullptr */
 };
 
+/* A server's files. */
+struct chat_folder {
+    struct change_list changes;
+    int64_t promised;                     /* an epoch */
+    struct change *idle_set;              /* a reference, or nullptr */
+    int64_t generations[SERVERS_MAX + 1]; /* by number */
+    uint64_t servers;                     /* the stored SERVERS, as a set */
+};
+
 struct chat_server {
     unsigned number;
     char name[16];
@@ -149,9 +158,8 @@ struct chat_server {
     uint64_t timeout_ms, patience_ms;
     uint64_t late_ms;         /* the extra delay of the messages that it receives */
     struct chat_event *inbox; /* the events that wait until it runs again */
-    struct change_list disk;
-    int64_t promised;        /* the epoch on its disk */
-    struct change *idle_set; /* on its disk; a reference, or nullptr */
+    struct chat_folder folder;
+    struct chat_folder other_folder; /* the one that it does not use now */
     struct chat chat;
     struct candidacy candidacy;
     struct lease lease;
@@ -178,6 +186,7 @@ struct chat_world {
     struct chat_event *events;                        /* ordered by time, then by insertion */
     uint64_t last_ms[CHAT_PROCESSES][CHAT_PROCESSES]; /* keeps each connection FIFO */
     struct lamport clocks[CHAT_PROCESSES];
+    uint64_t listed;       /* SERVERS, as a set; it changes only while all servers are down */
     bool faulty;           /* random faults happen */
     unsigned fault_gap_ms; /* the longest time between two faults */
     bool quick_lock;       /* the volume answers at once, so that only the rule separates two leases */
@@ -273,6 +282,8 @@ void chat_volume_commit(struct chat_world *world, struct chat_server *server,
 void chat_volume_handle(struct chat_world *world, struct chat_event *event);
 
 /* chat_members.c */
+void chat_folder_empty(struct chat_folder *folder);
+/* The server stays down if SERVERS lacks it, or contradicts its folder. */
 void chat_server_start(struct chat_world *world, struct chat_server *server);
 void chat_server_crash(struct chat_server *server);
 void chat_handle(struct chat_world *world, struct chat_event *event);
@@ -280,6 +291,7 @@ void chat_handle(struct chat_world *world, struct chat_event *event);
 /* chat_faults.c */
 void chat_pause(struct chat_server *server);
 void chat_erase(struct chat_server *server);
+void chat_swap_folders(struct chat_server *server);
 void chat_cause_fault(struct chat_world *world);
 void chat_stall(struct chat_world *world);
 void chat_bring_back(struct chat_world *world, struct chat_server *server);

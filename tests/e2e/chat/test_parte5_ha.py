@@ -670,6 +670,7 @@ def test_each_volume_has_its_own_record_however_its_path_is_spelled():
             wait_until(lambda: has_logged_reason(server, "the volume is gone"), spelling)
             server.stop()
         chat.start_server(1, ready=False, DATA_DIR="data").expect_refusal("set VOLUME_ID_DIR")
+        chat.start_server(1, DATA_DIR="data", VOLUME_ID_DIR="volume-id")
 
 
 def test_a_server_that_waits_for_the_volume_stops_when_asked_and_writes_nothing():

@@ -12,7 +12,12 @@
  * 6. Servers with empty disks begin no new chat while another server is missing.
  * 7. With QUORUM=majority, promise 1 also holds if servers lose their disks, as long as only a minority is
  *    recovering. With QUORUM=none, it holds while one disk has the write. Writes may then need all servers
- *    once.
+ *    once. A server that starts in another folder, or returns to an earlier one, counts as recovering.
+ * 8. With QUORUM=majority, a recovering server does not keep a majority of other servers from writing.
+ * 9. With QUORUM=majority, promise 1 also holds if all servers restart with other SERVERS, as long as one
+ *    server stays, and none is replaced by another before a write is acknowledged. A server may refuse a list
+ *    that lacks two servers of an earlier one, unless a write was acknowledged in between. It then still
+ *    accepts the earlier list. Writes may need all listed servers once.
  *
  * In promise 2, a server does not count as running while a fault separates it from the primary and its
  * clients. After such a fault, the end of a total outage may need all servers. So may steps in quick
@@ -31,6 +36,7 @@
 #include <utlist.h>
 
 #define STEPS_MAX 32
+#define STAYER    2  /* the server that is in every list of SERVERS */
 #define TIMINGS   40 /* the seeds under which one sequence is tried */
 
 /* ---- sequences ---- */
@@ -45,6 +51,8 @@ enum step_kind {
     RESUME_EMPTY = 'e',
     SWITCH_QUORUM = 'q',
     ERASE = 'd',
+    SWAP_FOLDERS = 'f',
+    CHANGE_SERVERS = 'n',
 
     /* There is one of these faults at a time. */
     ISOLATE = 'i',
@@ -68,6 +76,8 @@ static const char *const sentences[] = {
     [RESUME_EMPTY] = " resumes, and the messages that waited for it are lost",
     [SWITCH_QUORUM] = "all servers stop, and get the other QUORUM",
     [ERASE] = " stops, and loses its disk",
+    [SWAP_FOLDERS] = " stops, and will start in its other folder",
+    [CHANGE_SERVERS] = " leaves or joins SERVERS, and all servers stop",
     [ISOLATE] = " loses all its links",
     [ISOLATE_MACHINE] = " is cut off, together with the broker and the reference server",
     [CUT_PEERS] = " loses its peers",
@@ -99,6 +109,8 @@ struct scope {
     bool uneven_timeouts;
     bool pauses;
     bool erases;   /* servers may lose their disks */
+    bool swaps;    /* servers may change between two folders */
+    bool resizes;  /* SERVERS may change */
     bool is_story; /* not even a split brain may lose a write */
 };
 
@@ -142,6 +154,14 @@ static const struct scope scopes[] = {
     {3, 20, "ip", .fetch_max = 1, .walks = 100, .majority = true, .is_hasty = true, .erases = true},
     {3, 16, "", .walks = 60, .majority = true, .is_hasty = true, .pauses = true, .erases = true},
     {5, 24, "ip", .fetch_max = 1, .walks = 30, .majority = true, .is_hasty = true, .erases = true},
+    {5, 20, "", .walks = 20, .majority = true, .erases = true},
+
+    {3, 24, "", .walks = 60, .majority = true, .swaps = true},
+    {3, 24, "ip", .fetch_max = 1, .walks = 100, .majority = true, .is_hasty = true, .swaps = true},
+    {5, 24, "ip", .walks = 10, .majority = true, .swaps = true},
+
+    {3, 24, "", .walks = 80, .majority = true, .resizes = true},
+    {4, 28, "", .walks = 40, .majority = true, .resizes = true},
 };
 
 struct sequence {
@@ -162,12 +182,15 @@ static struct sequence followed_by(struct sequence sequence, struct step step)
 /* ---- promise 2, which reads nothing of the servers' state ---- */
 
 struct model {
-    uint64_t all, running, paused; /* a paused server does not count as running */
-    uint64_t carriers;             /* the running servers that carry the chat on; none during an outage */
-    uint64_t needed;               /* the servers that end an outage */
-    uint64_t away;                 /* the server that the fault separates from its peers */
-    uint64_t unserved;             /* the servers that the fault separates from the clients */
-    uint64_t recovering;           /* the servers that have lost their disks, and may not have caught up */
+    uint64_t all;                         /* the servers in SERVERS */
+    uint64_t known[CHAT_SERVERS_MAX + 1]; /* by number: the servers that its stored list may have */
+    uint64_t lists;           /* a bit for each earlier value of `all` since all listed servers have met */
+    uint64_t running, paused; /* a paused server does not count as running */
+    uint64_t carriers;        /* the running servers that carry the chat on; none during an outage */
+    uint64_t needed;          /* the servers that end an outage */
+    uint64_t away;            /* the server that the fault separates from its peers */
+    uint64_t unserved;        /* the servers that the fault separates from the clients */
+    uint64_t recovering;      /* the servers that have lost their disks, and may not have caught up */
     bool had_fault;
     bool is_divided; /* the servers have not all met since a partition began */
     bool majority;   /* the current QUORUM */
@@ -201,7 +224,30 @@ static uint64_t model_healthy(const struct model *model)
 
 static bool model_has_majority(const struct model *model)
 {
-    return 2 * __builtin_popcountll(model_healthy(model)) > __builtin_popcountll(model->all);
+    return 2 * __builtin_popcountll(model_healthy(model) & ~model->recovering) >
+           __builtin_popcountll(model->all);
+}
+
+/* True if a listed server may refuse to start. */
+static bool model_may_refuse(const struct model *model)
+{
+    bool may_refuse = false;
+
+    for (unsigned i = 1; i <= CHAT_SERVERS_MAX; i++) {
+        may_refuse |= (model->all & SERVER_BIT(i)) && __builtin_popcountll(model->known[i] & ~model->all) > 1;
+    }
+    return may_refuse;
+}
+
+/* True if `list` both adds a server to one of the earlier lists, and removes one from it. */
+static bool model_replaces_a_server(const struct model *model, uint64_t list)
+{
+    bool replaces = false;
+
+    for (uint64_t earlier = 0; earlier < SERVER_BIT(CHAT_SERVERS_MAX + 1); earlier++) {
+        replaces |= (model->lists >> earlier & 1) && (list & ~earlier) && (earlier & ~list);
+    }
+    return replaces;
 }
 
 static void model_switch_quorum(struct model *model)
@@ -215,6 +261,17 @@ static void model_switch_quorum(struct model *model)
 static void model_erase(struct model *model, unsigned server)
 {
     model->recovering |= SERVER_BIT(server);
+    model->needs_all |= !model->majority;
+}
+
+static void model_change_servers(struct model *model, unsigned server)
+{
+    for (unsigned i = 1; i <= CHAT_SERVERS_MAX; i++) {
+        model->known[i] |= model->all;
+    }
+    model->lists |= UINT64_C(1) << model->all;
+    model->all ^= SERVER_BIT(server);
+    model->running = model->paused = 0;
     model->needs_all = true;
 }
 
@@ -233,10 +290,19 @@ static void model_settle(struct model *model, bool wrote, bool is_hasty)
     if (model->had_fault) {
         model->needed = model->all;
     }
-    if (model_healthy(model) == model->all) {
+    if (model_healthy(model) == model->all && !model_may_refuse(model)) {
+        for (unsigned i = 1; i <= CHAT_SERVERS_MAX; i++) {
+            model->known[i] &= model->all & SERVER_BIT(i) ? model->all : UINT64_MAX;
+        }
         model->needs_all = model->is_divided = false;
+        model->lists = 0;
         model->recovering = is_hasty ? model->recovering : 0;
     }
+}
+
+static bool leaves_folder(struct step step)
+{
+    return step.kind == ERASE || step.kind == SWAP_FOLDERS;
 }
 
 /* Returns the model after the first `count` steps. */
@@ -247,7 +313,7 @@ static struct model model_after(const struct sequence *sequence, unsigned count)
         .all = all, .running = all, .carriers = all, .needed = all, .majority = sequence->scope->majority};
 
     for (const struct step *step = sequence->steps; step < sequence->steps + count; step++) {
-        if (step->kind == STOP || step->kind == WRITE_AND_STOP || step->kind == ERASE) {
+        if (step->kind == STOP || step->kind == WRITE_AND_STOP || leaves_folder(*step)) {
             model.running &= ~SERVER_BIT(step->server);
             model.paused &= ~SERVER_BIT(step->server);
         } else if (step->kind == PAUSE) {
@@ -260,10 +326,12 @@ static struct model model_after(const struct sequence *sequence, unsigned count)
             model.away = model.unserved = 0;
         } else if (step->kind == SWITCH_QUORUM) {
             model_switch_quorum(&model);
+        } else if (step->kind == CHANGE_SERVERS) {
+            model_change_servers(&model, step->server);
         } else if (step->kind != WRITE) {
             model_begin_fault(&model, *step);
         }
-        if (step->kind == ERASE) {
+        if (leaves_folder(*step)) {
             model_erase(&model, step->server);
         }
         model_settle(&model, step->kind == WRITE, sequence->scope->is_hasty);
@@ -300,10 +368,11 @@ static bool is_possible(const struct sequence *sequence, struct step step)
     case STOP:
         return runs || is_paused;
     case ERASE:
+    case SWAP_FOLDERS:
         return runs &&
                2 * __builtin_popcountll(model.recovering | SERVER_BIT(step.server)) < (int)scope->servers;
     case START:
-        return !runs && !is_paused;
+        return !runs && !is_paused && (model.all & SERVER_BIT(step.server));
     case PAUSE:
         return runs && scope->pauses;
     case RESUME:
@@ -315,6 +384,8 @@ static bool is_possible(const struct sequence *sequence, struct step step)
         return scope->faults[0] == '\0' && SERVER_BIT(step.server) == lowest(model.carriers);
     case SWITCH_QUORUM:
         return is_last && scope->switches;
+    case CHANGE_SERVERS:
+        return step.server != STAYER && !model_replaces_a_server(&model, model.all ^ SERVER_BIT(step.server));
     case HEAL:
         return is_last && has_fault;
     case SLOW_DOWN:
@@ -352,7 +423,7 @@ static bool some_disk_has_all_writes(void)
         acknowledged += world.acknowledged[0][number];
     }
     for (unsigned i = 1; i <= world.options.servers; i++) {
-        const struct change_list *disk = &world.servers[i].disk;
+        const struct change_list *disk = &world.servers[i].folder.changes;
         unsigned stored = 0;
         for (size_t at = 0; at < disk->count; at++) {
             stored += is_acknowledged(disk->items[at]);
@@ -387,7 +458,7 @@ static bool clients_wrote_on_both_sides(void)
 
     for (unsigned i = 1; i <= world.options.servers; i++) {
         for (unsigned j = 1; j <= world.options.servers; j++) {
-            found |= has_rival_write(&world.servers[i].disk, &world.servers[j].disk);
+            found |= has_rival_write(&world.servers[i].folder.changes, &world.servers[j].folder.changes);
         }
     }
     return found;
@@ -427,7 +498,7 @@ static int64_t sum_of_epochs(void)
     int64_t sum = 0;
 
     for (unsigned i = 1; i <= world.options.servers; i++) {
-        sum += world.servers[i].promised;
+        sum += world.servers[i].folder.promised;
     }
     return sum;
 }
@@ -552,11 +623,24 @@ static void end_pause(struct chat_server *server, bool loses_backlog)
     chat_drop(&world, pause->starters, SERVER_BIT(server->number), 0);
 }
 
-static void switch_quorum(void)
+static void stop_all(void)
 {
     for (unsigned i = 1; i <= world.options.servers; i++) {
         chat_server_crash(&world.servers[i]);
     }
+}
+
+static void change_servers(uint64_t listed)
+{
+    if (listed != world.listed) {
+        stop_all();
+        world.listed = listed;
+    }
+}
+
+static void switch_quorum(void)
+{
+    stop_all();
     world.options.majority = !world.options.majority;
     unsafe_requests = world.clients[0].requests;
     tolerates_split_brain = true;
@@ -617,6 +701,10 @@ static void take_step(const struct sequence *sequence, unsigned index)
         chat_server_crash(server);
     } else if (step.kind == ERASE) {
         chat_erase(server);
+    } else if (step.kind == SWAP_FOLDERS) {
+        chat_swap_folders(server);
+    } else if (step.kind == CHANGE_SERVERS) {
+        change_servers(model.all);
     } else if (step.kind == START) {
         start(server);
     } else if (step.kind == PAUSE) {
@@ -676,6 +764,7 @@ static bool fails(const struct sequence *sequence)
     check_elections_stop();
     check_reused_ids();
     heal();
+    change_servers(chat_all_servers(&world));
     chat_world_finish(&world, 0);
     return recorder.failed;
 }
@@ -758,6 +847,12 @@ static const char *kinds_of(const struct scope *scope)
     }
     if (scope->erases) {
         return scope->pauses ? "-++wwdzce" : "-++wwdiph";
+    }
+    if (scope->swaps) {
+        return "-+++wwfiph";
+    }
+    if (scope->resizes) {
+        return "-++++wwn";
     }
     if (scope->switches) {
         return "-+++wwiprhq"; /* after a switch, all servers must start again */
@@ -935,6 +1030,18 @@ static void check_known_sequences(void)
         {3, false, true, "-3 w3 -2 d1 +1 +3 w3 +2 w3"},
         /* A server forgets its promise, and meets the primary that it has helped to replace. */
         {3, false, false, "q3 +1 +2 +3 w3 i1 w3 -2 d3 h3 +3 w3 +2 w3"},
+        /* One of the two servers with a post returns to an earlier folder, as a candidate and as a backup. */
+        {3, false, true, "f2 +2 -3 w3 -1 f2 +2 +3 w3 +1 w3"},
+        {3, false, true, "f3 +3 -2 w3 -1 f3 +3 +2 w3 +1 w3"},
+        /* It then returns to the second folder, which the first has superseded in turn. */
+        {3, false, true, "f2 +2 f2 +2 -3 w3 -1 f2 +2 +3 w3 +1 w3"},
+        /* The lowest rank returns without its folder while three of five servers write. */
+        {5, false, true, "-5 d1 w5 +1 w5"},
+        /* A server that lacks a post starts with ever shorter lists, and no write is acknowledged in
+           between. */
+        {3, false, true, "-2 w3 n3 +2 w3 n1 +2 w3"},
+        /* The chat shrinks to one server. The others then start first, with the old list. */
+        {3, false, true, "n3 +1 +2 w3 n1 +2 w3 n1 n3 +1 +3 w3 +2 w3"},
         /* A replaced primary returns with changes of its own, and has two FETCH messages under way. */
         {3, true, true, "w3:284 i1:30 -1:289 h3:443 i2:1194 +1:9999 w3", .fetch_max = 1},
     };
@@ -966,6 +1073,8 @@ static const struct story {
     {"repair", {.servers = 2, .fetch_max = 2}, " x1 w2 +1 w2"},
     {"majority", {.servers = 3, .majority = true}, " -3 w3 -1 -2 +3 w3"},
     {"lost-disk", {.servers = 3, .majority = true}, " -2 w3 -1 d3 +2 +3"},
+    {"earlier-folder", {.servers = 3, .majority = true}, " f2 +2 -3 w3 -1 f2 +2 +3"},
+    {"servers", {.servers = 3, .majority = true}, " -2 w3 n3 +2 n1 +2"},
     {"switch", {.servers = 3}, " -2 -3 w3 q3 +2 +3"},
     {"restart", {.servers = 3}, " -2 -3 w3 -1 +3"},
     {"failover", {.servers = 3}, " -1 w3"},

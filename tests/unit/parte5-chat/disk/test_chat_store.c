@@ -144,6 +144,32 @@ static void only_committed_changes_survive_a_restart(void **state)
     assert_null(chat_find(f->chat.users, text_of("eva")));
 }
 
+static void the_group_reaches_the_disk_only_with_a_promise_and_with_the_changes_before_it(void **state)
+{
+    struct fixture *f = *state;
+
+    store_generation(&f->store, text_of("server1"), 1);
+    store_generation(&f->store, text_of("server10"), 3);
+    assert_false(store_is_dirty(&f->store));
+    commit_three_changes(f);
+    store_generation(&f->store, text_of("server1"), 2);
+    commit(f);
+
+    limit_files_to(4096);
+    store_promise(&f->store, 130);
+    record(f, CHANGE_PUBLISH, "ana", "geral", 10000);
+    store_generation(&f->store, text_of("server1"), 7);
+    store_members(&f->store, "server1", "server1");
+    assert_int_equal(store_commit(&f->store, &f->error), ERROR_FULL);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(store_find_generation(&f->store, text_of("server1")), 2);
+        assert_int_equal(store_find_generation(&f->store, text_of("server10")), 3);
+        assert_int_equal(f->store.group.servers.length, 0);
+        store_close(&f->store);
+        open_again(f);
+    }
+}
+
 static void a_commit_on_a_full_disk_writes_nothing(void **state)
 {
     struct fixture *f = *state;
@@ -338,6 +364,7 @@ static void a_failed_lock_names_its_cause(void **state)
 UNIT_MAIN(TEST(a_failed_lock_names_its_cause), TEST(cut_changes_are_saved_beside_the_files),
           TEST(cut_changes_stay_in_the_files_until_there_is_room_to_save_them),
           TEST(only_committed_changes_survive_a_restart), TEST(a_commit_on_a_full_disk_writes_nothing),
+          TEST(the_group_reaches_the_disk_only_with_a_promise_and_with_the_changes_before_it),
           TEST(writing_resumes_when_there_is_room_again),
           TEST(a_promise_that_does_not_fit_on_the_disk_is_not_made),
           TEST(the_probe_for_space_is_removed_after_a_crash),

@@ -65,7 +65,32 @@ static void two_crashes_in_a_row_are_not_a_lost_link(void **)
     assert_int_equal(candidacy_stage(&candidacy, now_ms), CANDIDACY_ELECTED);
 }
 
-UNIT_MAIN(cmocka_unit_test_setup(a_backup_that_is_cut_off_from_a_stronger_server_stops_vouching, setup),
+static void a_recovering_server_stands_only_if_it_reaches_all_and_hears_no_primary(void **)
+{
+    const struct coordination_message ping = {MESSAGE_COORDINATOR, .from = 2, .epoch = 130};
+    const uint64_t peers = SERVER_BIT(1) | SERVER_BIT(2);
+    struct coordinations out = {};
+
+    replication = (struct replication){.options.peers = peers, .recovery.is_active = true};
+    pass_time(TICK_MS, SERVER_BIT(3), TIMEOUT_MS, SERVER_BIT(2));
+    assert_int_equal(candidacy_stage(&candidacy, now_ms), CANDIDACY_ELECTED); /* the chat may be new */
+
+    replication.recovery.logs[2] = (struct log_end){1, 130};
+    pass_time(TICK_MS, SERVER_BIT(3), TIMEOUT_MS, SERVER_BIT(2));
+    assert_int_equal(candidacy_stage(&candidacy, now_ms), CANDIDACY_WITHDRAWN);
+
+    candidacy_hear(&candidacy, &ping, now_ms, &out);
+    pass_time(TICK_MS, SERVER_BIT(3), TIMEOUT_MS, peers);
+    assert_int_equal(candidacy_stage(&candidacy, now_ms), CANDIDACY_WITHDRAWN);
+
+    pass_time(TIMEOUT_MS, SERVER_BIT(3), TIMEOUT_MS, peers);
+    assert_int_equal(candidacy_stage(&candidacy, now_ms), CANDIDACY_ELECTED);
+    coordination_free(&out);
+}
+
+UNIT_MAIN(cmocka_unit_test_setup(a_recovering_server_stands_only_if_it_reaches_all_and_hears_no_primary,
+                                 setup),
+          cmocka_unit_test_setup(a_backup_that_is_cut_off_from_a_stronger_server_stops_vouching, setup),
           cmocka_unit_test_setup(a_slow_reference_server_proves_a_peer_alive_only_later, setup),
           cmocka_unit_test_setup(a_reference_server_without_a_known_timeout_counts_as_slow, setup),
           cmocka_unit_test_setup(two_crashes_in_a_row_are_not_a_lost_link, setup))

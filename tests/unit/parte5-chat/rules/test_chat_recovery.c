@@ -12,11 +12,12 @@ static void start_without_a_disk(struct fixture *f)
     replication_init(&f->replication, &options, &f->chat, f->now_ms);
 }
 
-/* Receives a message of a server whose log ends with `seq`. */
+/* Receives a message of a server whose log ends with `seq`, and which has stored this server's generation. */
 static void hear(struct fixture *f, enum replication_message_type type, unsigned from, int64_t seq)
 {
     clear_actions(f);
-    receive(f, (struct replication_message){type, from, EPOCH_OF_2, seq, seq > 0 ? EPOCH_OF_2 : 0});
+    receive(f, (struct replication_message){type, from, EPOCH_OF_2, seq, seq > 0 ? EPOCH_OF_2 : 0,
+                                            .receiver_generation = f->replication.generation});
 }
 
 static void it_stores_its_promise_only_after_the_whole_log(void **state)
@@ -29,6 +30,7 @@ static void it_stores_its_promise_only_after_the_whole_log(void **state)
     assert_int_equal(count_actions(f, REPLICATION_PROMISE), 0);
     assert_int_equal(replication_recovery_needs(&f->replication), SERVER_BIT(3));
 
+    hear(f, MESSAGE_ANSWER, 3, 1); /* it takes a generation, and hears both again */
     hear(f, MESSAGE_ANSWER, 3, 1);
     hear(f, MESSAGE_PING, 2, 2);
     struct replication_message first_half = changes_message(2, EPOCH_OF_2, 0, 0);
@@ -46,9 +48,11 @@ static void it_refuses_a_candidate_that_is_behind_a_peer_until_that_is_given_up(
     struct fixture *f = *state;
 
     start_without_a_disk(f);
-    hear(f, MESSAGE_ANSWER, 3, 5);
-    hear(f, MESSAGE_ASK, 2, 4);
-    assert_int_equal(count_sent(f, 2, MESSAGE_ANSWER), 0);
+    for (unsigned round = 0; round < 2; round++) { /* before and after it takes a generation */
+        hear(f, MESSAGE_ANSWER, 3, 5);
+        hear(f, MESSAGE_ASK, 2, 4);
+        assert_int_equal(count_sent(f, 2, MESSAGE_ANSWER), 0);
+    }
 
     assert_int_equal(replication_give_up(&f->replication, text_of("server9"), &f->out, nullptr),
                      ERROR_FIELD_VALUE);
