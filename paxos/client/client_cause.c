@@ -64,7 +64,7 @@ bool client_cause_add(struct text refusal, struct buffer *out)
     return add_state(refusal, out) || sentence_translate(causes, refusal, out);
 }
 
-/* The sentence with which the last attempt has failed; empty after a success. */
+/* The sentence with which a proposer has refused the command; empty after a success. */
 static struct text find_refusal(struct client_process *client, const struct cluster_answer *answer)
 {
     if (answer->error != nullptr) {
@@ -94,7 +94,9 @@ void client_write_result(struct client_process *client, const struct cluster_ans
                          enum answer_form form, struct buffer *out)
 {
     client_answer_write(out, answer, form, &client->object);
-    struct text refusal = find_refusal(client, answer);
+    const char *silence =
+        answer->silent != nullptr ? STRING_OF("no answer from %s", answer->silent) : nullptr;
+    struct text refusal = silence != nullptr ? text_of(silence) : find_refusal(client, answer);
     if (refusal.length > 0) {
         out->length--; /* reopens the object */
         add_translation(out, ",\"cause\":", refusal, false);

@@ -135,10 +135,21 @@ void client_members_tick(struct client_process *client, uint64_t now_ms)
     }
 }
 
+/* Any member may have died or restarted while none was polled. */
+static void forget_states(struct client_process *client)
+{
+    for (const struct peer *peer = client->process.peers.list; peer != nullptr; peer = peer->next) {
+        client->members.of[peer->role][peer->number].state = MEMBER_UNKNOWN;
+    }
+}
+
 void client_members_watch(struct client_process *client)
 {
     uint64_t now_ms = clock_monotonic_ms();
 
+    if (now_ms >= client->members.watch_until_ms) {
+        forget_states(client);
+    }
     client->members.watch_until_ms = now_ms + WATCH_MS;
     client_members_tick(client, now_ms);
 }

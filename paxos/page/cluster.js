@@ -142,8 +142,8 @@ class Cluster {
     this.onOpen = onOpen;
     this.tiles = new Map(); /* by the name of the process */
     this.rows = new Map(); /* by role */
-    this.lastLeader = null; /* the name of the most recent leader */
-    this.hasLeader = false;
+    this.lastLeader = null; /* {name, since}: the most recent leader, and the time that it reports */
+    this.earlierLeader = null; /* the name of the one that this page saw before that election */
     this.commands = null; /* {count, at}: the previous sample of applied commands */
     this.speed = null; /* commands per second, smoothed */
     this.headline = make("p", {className: "headline", id: "leader", role: "status"});
@@ -190,32 +190,37 @@ class Cluster {
     this.links.update(leader, members, this.tiles);
   }
 
-  /* Announces a new leader above the tiles, and highlights its tile for a while. */
   showLeader(leader, members) {
-    const name = leader === null ? null : leader.name;
     if (leader !== null) {
-      setText(this.headline, word("leads", name, formatBallot(leader.status.ballot)));
+      this.noteLeader(leader);
+      setText(this.headline, word("leads", leader.name, formatBallot(leader.status.ballot)));
     } else {
       setText(this.headline, isAsking(members) ? word("asking_members") : explainNoLeader(members));
     }
     this.headline.classList.toggle("leads", leader !== null);
     this.headline.classList.toggle("bad", leader === null && !isAsking(members));
-    const now = formatClock(new Date().toISOString(), false);
-    if (name !== null && this.lastLeader !== null && name !== this.lastLeader) {
-      this.showChange(word("leader_now", name, now, this.lastLeader));
-      this.highlight(this.tiles.get(name).element);
-    } else if (name !== null && name === this.lastLeader && !this.hasLeader) {
-      this.showChange(word("leader_again", name, now));
-    } else if (name === null && this.hasLeader) {
-      this.showChange(word("leader_until", this.lastLeader, now));
-    }
-    this.hasLeader = name !== null;
-    this.lastLeader = name ?? this.lastLeader;
+    setText(this.change, this.describeChange(leader, members));
+    this.change.hidden = this.change.textContent === "";
   }
 
-  showChange(text) {
-    this.change.hidden = false;
-    setText(this.change, text);
+  /* Notices an election, and highlights the tile of another leader for a while. */
+  noteLeader({name, status}) {
+    const last = this.lastLeader;
+    if (last !== null && (name !== last.name || status.leadsSince !== last.since)) {
+      this.earlierLeader = last.name;
+      if (name !== last.name) this.highlight(this.tiles.get(name).element);
+    }
+    this.lastLeader = {name, since: status.leadsSince};
+  }
+
+  /* The page may have missed any number of elections, so it shows no time of its own. */
+  describeChange(leader, members) {
+    if (this.lastLeader === null) return "";
+    const {name, since} = this.lastLeader;
+    if (leader === null) return isAsking(members) ? "" : word("leader_last", name);
+    if (this.earlierLeader === null) return "";
+    const sentence = name === this.earlierLeader ? "leader_again" : "leader_now";
+    return word(sentence, name, formatClock(since, false), this.earlierLeader);
   }
 
   highlight(element) {

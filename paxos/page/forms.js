@@ -24,6 +24,7 @@ function describeSuccess(operation, {instanceId, proposerId, ageMs}) {
 function describeResult(operation, status, result) {
   const cost = describeCost(result);
   if (!isSuccess(status)) return {bad: true, ...describeFailure(operation, status, result), cost};
+  if (isRepeat(result)) return {heading: word("decided_earlier"), remark: word("repeated"), cost};
   const heading = describeSuccess(operation, result);
   if ("snapshot" in result) return {heading, text: JSON.stringify(result.snapshot, null, 1), cost};
   if (!("value" in result)) return {heading, text: "", cost};
@@ -91,11 +92,12 @@ class OperationForm {
     this.watch().hurry();
   }
 
-  show({bad = false, heading, text, cost, version}) {
+  show({bad = false, heading, text = "", remark, cost, version}) {
     const note = isNumber(version) ? `${cost} · ${word("version")} ${formatNumber(version)}` : cost;
     this.answer.classList.toggle("bad", bad);
     this.answer.replaceChildren(make("p", {className: "told"}, heading));
     if (text !== "") this.answer.append(make(bad ? "p" : "pre", {}, text));
+    if (remark !== undefined) this.answer.append(make("p", {}, remark));
     this.answer.append(make("p", {className: "note"}, note));
   }
 }

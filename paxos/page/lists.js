@@ -19,6 +19,7 @@ function describeAnswer({operation, status, result}) {
     const {heading, text} = describeFailure(operation, status, result);
     return `${heading}. ${text}`;
   }
+  if (isRepeat(result)) return `✓ ${word("decided_earlier")}`;
   const value = "snapshot" in result ? result.snapshot : result.value;
   return value === undefined ? "✓" : formatValue(value);
 }
@@ -34,7 +35,7 @@ function operationRow(item) {
     make("td", {}, word(`from_${from}`)),
     make("td", {}, make("div", {className: "text"}, describeRequest(item))),
     make("td", {}, make("div", {className: "text"}, answer)),
-    make("td", {className: "number"}, formatNumber(result.instanceId)),
+    make("td", {className: "number"}, formatNumber(isRepeat(result) ? null : result.instanceId)),
     make("td", {className: "number"}, formatTime(result.latencyUs)),
   );
 }

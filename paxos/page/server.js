@@ -27,6 +27,9 @@ async function ask(method, path, body) {
 
 const isSuccess = (status) => status >= 200 && status < 300;
 
+/* The instance of such an answer may hold only the repeat, which the learners discard. */
+const isRepeat = (result) => result.repeated === true;
+
 /* Why an operation has failed, in the reader's language; or "" if the client knows no cause. */
 function explainCause(status, result) {
   if (status === NO_ANSWER) return word("no_client");

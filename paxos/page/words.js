@@ -34,9 +34,9 @@ const WORDS = {
     "Sem líder. Acceptors que respondem: {0} de {1}. A maioria exige {2}.",
   ],
   no_proposer: ["No leader: no proposer answers", "Sem líder: nenhum proposer responde"],
-  leader_now: ["{0} leads since {1}; before it {2}", "{0} lidera desde {1}; antes, {2}"],
+  leader_now: ["{0} leads since {1}; earlier, {2} led", "{0} lidera desde {1}; antes, {2} liderou"],
   leader_again: ["{0} leads again since {1}", "{0} lidera de novo desde {1}"],
-  leader_until: ["{0} led until {1}", "{0} liderou até {1}"],
+  leader_last: ["The last leader that this page saw was {0}", "O último líder que esta página viu foi {0}"],
   applied_to: ["instance {0} is delivered", "a instância {0} foi entregue"],
   per_second: ["{0} commands/s", "{0} comandos/s"],
   up_count: ["{0} of {1} processes answer", "{0} de {1} processos respondem"],
@@ -76,6 +76,11 @@ const WORDS = {
   stale: ["stale is good enough", "pode estar desatualizado"],
   asking: ["asking…", "perguntando…"],
   decided: ["Decided in instance {0} by proposer-{1}", "Decidido na instância {0} pelo proposer-{1}"],
+  decided_earlier: ["Decided in an earlier attempt", "Decidido em uma tentativa anterior"],
+  repeated: [
+    "The client got no answer, and repeated the write. The write takes effect only once.",
+    "O cliente ficou sem resposta e repetiu a escrita. A escrita tem efeito uma única vez.",
+  ],
   state_after: [
     "The state after instance {0}, read through proposer-{1}",
     "O estado após a instância {0}, lido pelo proposer-{1}",

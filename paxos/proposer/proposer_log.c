@@ -9,6 +9,7 @@
  *     accept     it asks the acceptors to accept an instance
  *     vote       an acceptor has accepted it; a majority of votes decides it */
 #include "common/base/words.h"
+#include "common/system/clock.h"
 #include "paxos/proposer/proposer_process.h"
 
 #define ADOPTED_LINES_MAX 10 /* after a restart, a leader may adopt thousands of commands */
@@ -141,6 +142,7 @@ void proposer_log_lead(struct proposer_process *proposer, struct ballot ballot)
     end_absence(&proposer->status);
     proposer->status.elected_ms = proposer->rule.now_ms;
     log_leadership(proposer, LOG_INFO, "elect", ballot, N_("leads: a majority has promised"));
+    proposer->status.elected_wall_us = clock_wall_us();
     log_adopted(proposer);
 }
 

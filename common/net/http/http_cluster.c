@@ -94,7 +94,8 @@ static void give_up(struct cluster_ask *ask)
     }
     finish(ask, (struct cluster_answer){.status = ask->maybe_done ? HTTP_GATEWAY_TIMEOUT : HTTP_UNAVAILABLE,
                                         .error = &error,
-                                        .cause = ask->cause});
+                                        .cause = ask->cause,
+                                        .silent = ask->silent});
 }
 
 /* The latest time for an attempt. A later one could not be answered in time, and would make the outcome
@@ -120,14 +121,21 @@ static void pause_ask(struct cluster_ask *ask)
     ask->redirects = 0;
 }
 
-/* Records why an attempt failed, quoting the start of the proposer's reply. */
+/* Records why an attempt failed, quoting the start of the proposer's reply. An attempt that reached no
+ * proposer does not replace a refusal, because the refusal says why the running proposers cannot serve. */
 static void record_failure(struct cluster_ask *ask, const struct http_response *response)
 {
     char *sentence = ask->cause;
     struct json_object body = {};
     struct text reason = response->body;
 
+    if (ask->was_refused && response->failure != nullptr && !http_call_seen(&ask->call)) {
+        return;
+    }
+    ask->was_refused = response->status >= 500;
+    ask->silent = nullptr;
     if (response->failure != nullptr) {
+        ask->silent = ask->cluster->targets[ask->target].target.authority;
         ask->last_failure = *response->failure;
         text_copy(sentence, sizeof ask->cause, text_of(response->failure->words));
         return;
@@ -216,7 +224,8 @@ void http_cluster_ask(struct http_cluster *cluster, struct cluster_ask *ask, con
     ask->cluster = cluster;
     ask->path = path;
     ask->tries = ask->redirects = 0;
-    ask->maybe_done = false;
+    ask->maybe_done = ask->was_refused = false;
+    ask->silent = nullptr;
     ask->last_failure = (struct error){};
     ask->cause[0] = '\0';
     ask->started_ns = uv_hrtime();

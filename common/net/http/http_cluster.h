@@ -27,7 +27,8 @@ struct cluster_answer {
     int status;                /* a proposer's HTTP status; 503 or 504 if none answered in time */
     struct text body;          /* the proposer's JSON; absent if `error` is set */
     const struct error *error; /* nullptr if a proposer answered */
-    const char *cause;         /* with `error`: only why the last attempt failed; may be empty */
+    const char *cause;         /* with `error`: only why the attempts failed; may be empty */
+    const char *silent;        /* the address of a proposer, if the cause is that it did not answer */
     const char *proposer;      /* the address of the proposer that answered, or nullptr */
     unsigned tries;
     uint64_t latency_us;
@@ -51,8 +52,10 @@ struct cluster_ask {
     unsigned tries, redirects;
     bool maybe_done; /* a proposer may have executed the command */
     uint64_t started_ns, timeout_ms, deadline_ms, pause_ms;
-    struct error last_failure; /* why the last attempt failed */
-    char cause[241];           /* of the last failure, as the proposer or the connection gave it */
+    struct error last_failure; /* why the attempts failed; see record_failure */
+    char cause[241];           /* of that failure, as the proposer or the connection gave it */
+    const char *silent;        /* as in the answer */
+    bool was_refused;          /* that failure is a proposer's own refusal */
 };
 
 /* `targets` is "host:port,host:port…". ERROR_CONFIG names the setting `variable`; the cluster need not be

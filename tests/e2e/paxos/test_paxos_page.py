@@ -5,6 +5,7 @@ import atexit
 import functools
 import re
 import sys
+import time
 
 from browser import shared_browser
 from ordem import LIMIT, wait_until
@@ -12,6 +13,7 @@ from paxos import Cluster
 from tap import main
 
 HOSTILE = '<script>window.hurt=1</script><img src=x onerror="window.hurt=1">'
+WATCH_SECONDS = 4  # the client polls the members for this long after a page's last request
 
 
 @functools.cache
@@ -236,7 +238,7 @@ def long_the_page_shows_a_dead_leader_and_its_successor():
     wait_until(lambda: all("down" in tile(browser, a.name)[0] for a in acceptors), "three acceptors are dead")
     wait_until(
         lambda: leader_on_page(browser) == []
-        and " led until " in text(browser, "#change")
+        and "last leader" in text(browser, "#change")
         and text(browser, "#leader") == "No leader. Acceptors that answer: 2 of 5. A majority needs 3.",
         lambda: f"no proposer leads without a majority: {text(browser, '#leader')}",
     )
@@ -269,18 +271,113 @@ def long_a_write_without_an_answer_has_an_unknown_outcome():
 
         cluster.proposers[0].kill()
         browser.click("#write")
-        answer(browser, "Not done", "nothing was written")
+        answer(browser, "Not done", "nothing was written", "Cause: ")
         wait_until(
             lambda: text(browser, "#leader") == "No leader: no proposer answers",
             lambda: text(browser, "#leader"),
         )
-        assert " led until " in text(browser, "#change")
+        assert text(browser, "#change") == "The last leader that this page saw was proposer-1"
         browser.picture("paxos-no-proposer")
 
         cluster.start()
         wait_until(
             lambda: "proposer-1 leads again" in text(browser, "#change"), lambda: text(browser, "#change")
         )
+
+
+def shown_changes(browser):
+    """Returns a function that lists all texts that the headline and the line below it get from now on."""
+    browser.run(
+        """window.shown = new Set();
+        const look = () => ["leader", "change"].map((id) => shown.add(document.getElementById(id).innerText));
+        new MutationObserver(look).observe(document.querySelector(".now"), {childList: true, subtree: true});"""
+    )
+    return lambda: browser.run("return [...shown]")
+
+
+def long_a_page_that_returns_shows_no_old_leader_and_the_time_of_the_election():
+    with Cluster(proposers=2, acceptors=1, learners=1, clients=1) as cluster:
+        cluster.start().leader()
+        client = cluster.clients[0].wait_healthy()
+        browser = open_page(client)
+        old = marked_leader(cluster, browser)
+        browser.run("Object.defineProperty(document, 'hidden', {value: true, configurable: true})")
+        time.sleep(WATCH_SECONDS + 2)  # any request for /cluster would prolong the client's polling
+        old.kill()
+        new = cluster.leader()
+        time.sleep(2)  # so that the page returns in another second
+
+        members = {member["name"]: member for member in client.get("/cluster")[1]["members"]}
+        assert members[old.name]["state"] != "up"
+        browser.run("delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))")
+
+        def shows_the_election():
+            since = browser.run("return formatClock(arguments[0], false)", new.status()["leadsSince"])
+            return text(browser, "#change") == f"{new.name} leads since {since}; earlier, {old.name} led"
+
+        wait_until(shows_the_election, lambda: text(browser, "#change"))
+        elections = [line for line in new.get("/logs/important")[1]["logs"] if line["event"] == "elect"]
+        assert elections[-1]["ts"] <= new.status()["leadsSince"]
+
+
+def long_a_restart_of_the_client_is_no_change_of_leader():
+    with small_cluster(3) as cluster:
+        leader = cluster.start().leader()
+        client = cluster.clients[0]
+        browser = open_page(client)
+        marked_leader(cluster, browser)
+        elections = leader.get("/stats")[1]["elections"]
+        shown = shown_changes(browser)
+
+        client.kill()
+        client.start().wait_healthy()
+        wait_until(lambda: "Asking the processes…" in shown(), shown)
+        marked_leader(cluster, browser)
+        if leader.get("/stats")[1]["elections"] == elections:  # a busy machine may cause another
+            assert not any(re.search("again|last leader", each) for each in shown()), shown()
+
+
+def long_a_repeated_write_is_not_shown_in_the_instance_of_its_repeat():
+    with Cluster(proposers=1, acceptors=3, learners=1, clients=1) as cluster:
+        cluster.clients[0].start("--timeout", str(LIMIT))
+        leader = cluster.start().leader()
+        browser = open_page(cluster.clients[0])
+        browser.run(
+            "window.setTimeout = () => null; AbortSignal.timeout = () => undefined"
+        )  # for a busy machine
+
+        def repeats_a_write():
+            """The write must reach the leader before that steps down."""
+            for acceptor in cluster.acceptors[1:]:
+                acceptor.kill()
+            browser.run("document.getElementById('write').click()")
+            wait_until(lambda: leader.status()["state"] != "leading", "the leader steps down")
+            for acceptor in cluster.acceptors[1:]:
+                acceptor.start().wait_healthy()
+            answer(browser, "Decided")
+            return cluster.clients[0].get("/history")[1]["operations"]["items"][-1]["result"].get("repeated")
+
+        wait_until(repeats_a_write, "a write that is decided twice")
+        assert "instance" not in answer(browser, "Decided in an earlier attempt", "only once")
+        browser.run("return paxos.watch.poll()")
+        assert text(browser, "#history tr:first-child .number") == "–"
+
+
+def long_the_cause_of_a_failure_is_that_of_the_proposer_that_runs():
+    for dead in range(3):  # the client tries them in turn, and may end at any of them
+        with Cluster(proposers=3, acceptors=3, learners=1, clients=1) as cluster:
+            cluster.clients[0].start("--timeout", "3")
+            cluster.start().leader()
+            browser = open_page(cluster.clients[0])
+            for member in cluster.proposers[dead], *cluster.acceptors[1:]:
+                member.kill()
+            for proposer in cluster.proposers[:dead] + cluster.proposers[dead + 1 :]:
+                wait_until(lambda: "cannot lead without" in proposer.screen(), "it misses the acceptors")
+            browser.click("#write")
+            cause = (
+                "Cause: (no answer from acceptor-2, acceptor-3|no leader is known)"  # as an election begins
+            )
+            assert re.search(cause, answer(browser, "Not done")), text(browser, "#answer")
 
 
 def long_a_failure_is_explained_in_the_readers_language():
