@@ -318,7 +318,7 @@ class Student:
             if "cd examples/compose" in part:  # docker_example.py types it
                 continue
             if part.startswith("Disk space\n"):  # its other commands would also hit the images of other tests
-                self.type(re.search("`(docker system df)`", part)[1])
+                self.type(re.search("`(docker system df -v)`", part)[1])
                 continue
             if self.folder.name == "short":  # only its own section is typed there
                 self.change_folder(self.folder.parent)
