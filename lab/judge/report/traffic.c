@@ -154,7 +154,7 @@ static uint64_t identify_copy(const cJSON *line)
     return copy;
 }
 
-/* A short program logs the seconds since 1970, as a number. */
+/* Up to version 2.1.0, a short program logged the seconds since 1970, as a number. */
 static bool read_time(const cJSON *line, int64_t *wall_us)
 {
     const cJSON *time = document_member(line, "ts");

@@ -68,12 +68,11 @@ def test_a_script_in_utf16_is_refused_once():
         assert answers == b"error: the input is in UTF-16: save it as UTF-8\n", answers
 
 
-def test_a_pipe_gets_the_line_for_people_under_both_names_of_its_format():
+def test_a_pipe_gets_the_line_for_people():
     with Group() as group:
-        for name in "short", "text":
-            _, lines = piped(b"SET nome Maria da Silva\n", group.environment(NODE_ID="ana", LOG_FORMAT=name))
-            wanted = rb'^[\d:.]{12} ana deliver SET nome="Maria da Silva" ana:[0-9a-f]{8} local=1$'
-            assert re.search(wanted, lines, re.M), lines
+        _, lines = piped(b"SET nome Maria da Silva\n", group.environment(NODE_ID="ana", LOG_FORMAT="text"))
+        wanted = rb'^[\d:.]{12} ana deliver SET nome="Maria da Silva" ana:[0-9a-f]{8} local=1$'
+        assert re.search(wanted, lines, re.M), lines
 
 
 def test_a_container_has_no_prompt_until_a_user_attaches():

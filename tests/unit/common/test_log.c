@@ -199,7 +199,7 @@ static void options_are_read_from_the_environment(void **)
     assert_true(options.screen_json);
     assert_string_equal(options.file, "somewhere.jsonl");
 
-    setenv("LOG_FORMAT", "short", 1);
+    setenv("LOG_FORMAT", "text", 1);
     setenv("LOG_LEVEL", "CRITICAL", 1);
     assert_int_equal(log_options_read(&options, "node1", &error), 0);
     assert_int_equal(options.level, LOG_ERROR);
@@ -216,7 +216,7 @@ static void options_are_read_from_the_environment(void **)
     setenv("LOG_LEVEL", "info", 1);
     setenv("LOG_FORMAT", "xml", 1);
     assert_int_equal(log_options_read(&options, "node1", &error), ERROR_CONFIG);
-    assert_non_null(strstr(error.text, "LOG_FORMAT is \"xml\": it must be one of text, json, short"));
+    assert_non_null(strstr(error.text, "LOG_FORMAT is \"xml\": it must be one of text, json"));
 }
 
 static void only_a_terminal_shows_the_steps_of_a_write_by_default(void **)
