@@ -19,8 +19,8 @@
 
 /* A trace never shows details. If it is too long, it leaves out messages before main events.
  * Evidence is an act of a member that a check relies on. A trace shows it if the finding names that member,
- * and then never leaves it out. */
-enum recorder_level { RECORD_DETAIL, RECORD_MESSAGE, RECORD_MAIN, RECORD_EVIDENCE };
+ * and then never leaves it out. Nor does it leave out an input, without which a reader is lost. */
+enum recorder_level { RECORD_DETAIL, RECORD_MESSAGE, RECORD_MAIN, RECORD_EVIDENCE, RECORD_INPUT };
 
 extern struct recorder {
     bool on;    /* events are recorded */
@@ -30,7 +30,9 @@ extern struct recorder {
     unsigned violated;  /* a bit for each violated property */
     bool failed;        /* a violation has ended the run */
     unsigned property;  /* the property that this violation broke */
-    char finding[200];
+    char finding[400];
+
+    bool may_hurry, has_hurried; /* see recorder_hurries */
 
     /* A failed INVARIANT of a rule is only recorded, so that the run can show the violation that follows. */
     char failed_invariant[200]; /* the first of this run, or "" */
@@ -39,6 +41,10 @@ extern struct recorder {
 
 /* Forgets the previous run, and takes over the handling of failed invariants. */
 void recorder_begin(bool on);
+
+/* An engine calls this function before a long wait that seldom changes the result. If it returns true, the
+ * engine omits that wait. The search repeats such a run in full before it believes a violation. */
+bool recorder_hurries(void);
 
 /* Records a sentence. If it starts with a member's name, the picture shows it at that member. */
 #define RECORD(level, ...) (recorder.on ? recorder_event(level, __VA_ARGS__) : (void)0)
@@ -62,6 +68,12 @@ void recorder_mark(const char *member, enum diagram_mark mark);
  * nothing after recorder_violation. */
 void recorder_cite(size_t moment);
 
+/* Counts a repetition of the last event before that moment. Its line then ends with "(3 times)". */
+void recorder_repeat(size_t moment);
+
+/* Leaves all events so far out of the trace. The picture keeps them. */
+void recorder_fold(void);
+
 /* Records the action of `lab live` that causes the following events. */
 void recorder_scene(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -70,8 +82,18 @@ void recorder_violation(unsigned property, const char *format, ...) __attribute_
 /* The number of lines that the unabridged trace has. */
 size_t recorder_length(void);
 
-/* These append the run as a trace of about `lines_max` lines, as a page with a sequence diagram, and as the
+struct trace_style {
+    size_t lines_max;
+    size_t ending;       /* this many last lines are never left out */
+    bool favours_named;  /* a message of a member that the finding names ranks as a main event */
+    bool wraps_messages; /* otherwise a long one is cut */
+};
+
+#define RECORDER_USUAL_TRACE {RECORDER_TRACE_LINES, .ending = 3, .favours_named = true}
+
+/* These append the run as a trace, as a page with a sequence diagram, and as the
  * steps of a scene. */
+void recorder_add_styled_trace(struct buffer *out, struct trace_style style);
 void recorder_add_trace(struct buffer *out, size_t lines_max);
 void recorder_add_picture(struct buffer *out, const char *title, const char *legend);
 void recorder_add_scene(struct buffer *out);

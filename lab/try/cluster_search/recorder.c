@@ -18,6 +18,7 @@ struct recorder_item {
     bool is_lost;                        /* a message that never arrives */
     char from[NAME_SIZE], to[NAME_SIZE]; /* `to` is empty for a sentence */
     char text[512];
+    unsigned repetitions;
 
     /* Only the picture uses these. */
     size_t moment;          /* at which it was recorded */
@@ -32,6 +33,8 @@ static struct {
     size_t count, capacity;
 } recorded, lines; /* select_lines fills `lines` */
 
+static size_t folded; /* the number of recorded items that the trace leaves out */
+
 struct recorder recorder;
 
 /* ---- recording ---- */
@@ -41,16 +44,25 @@ static bool is_message(const struct recorder_item *item)
     return item->to[0] != '\0';
 }
 
+/* Appends how often an event has happened, if it has repetitions. The result is valid until the next call. */
+static const char *with_count(const char *text, const struct recorder_item *item)
+{
+    static char line[SHORT_STRING_MAX];
+
+    return item->repetitions > 0 ? string_format(line, _("%s (%u times)"), text, item->repetitions + 1)
+                                 : text;
+}
+
 static const char *line_of(const struct recorder_item *item)
 {
     static char line[sizeof *item + 8];
 
     if (!is_message(item)) {
-        return item->text;
+        return with_count(item->text, item);
     }
     size_t length = (size_t)snprintf(line, sizeof line, "%s → %s: ", item->from, item->to);
     snprintf(line + length, sizeof line - length, item->is_lost ? _("%s (lost)") : "%s", item->text);
-    return line;
+    return with_count(line, item);
 }
 
 size_t recorder_now(void)
@@ -88,8 +100,14 @@ void recorder_begin(bool on)
                                  .echo = recorder.echo,
                                  .tolerated = recorder.tolerated,
                                  .invariants_end_run = recorder.invariants_end_run};
-    recorded.count = 0;
+    recorded.count = folded = 0;
     invariant_handler = on_failed_invariant;
+}
+
+bool recorder_hurries(void)
+{
+    recorder.has_hurried = recorder.may_hurry;
+    return recorder.may_hurry;
 }
 
 void recorder_event(enum recorder_level level, const char *format, ...)
@@ -171,6 +189,18 @@ void recorder_cite(size_t moment)
     }
 }
 
+void recorder_repeat(size_t moment)
+{
+    if (recorder.on && moment > 0) {
+        recorded.items[moment - 1].repetitions++;
+    }
+}
+
+void recorder_fold(void)
+{
+    folded = recorded.count;
+}
+
 void recorder_scene(const char *format, ...)
 {
     if (recorder.on) {
@@ -194,6 +224,7 @@ void recorder_violation(unsigned property, const char *format, ...)
     if ((recorder.tolerated & 1U << property) == 0) {
         va_start(arguments, format);
         vsnprintf(recorder.finding, sizeof recorder.finding, format, arguments);
+        text_make_printable(recorder.finding); /* it may be cut within a character */
         va_end(arguments);
         recorder.property = property;
         recorder.failed = true;
@@ -211,8 +242,8 @@ static bool join(struct recorder_item *line, const struct recorder_item *item)
     char *names = same_sender ? line->to : line->from;
     const char *name = same_sender ? item->to : item->from;
     size_t length = strlen(names);
-    bool is_same_message =
-        is_message(item) && line->is_lost == item->is_lost && strcmp(line->text, item->text) == 0;
+    bool is_same_message = is_message(item) && line->is_lost == item->is_lost &&
+                           line->repetitions == item->repetitions && strcmp(line->text, item->text) == 0;
     bool fits = length + strlen(", ") + strlen(name) < NAME_SIZE;
 
     if (!is_same_message || same_sender == same_receiver || !fits) {
@@ -244,7 +275,7 @@ enum medium { TRACE, PICTURE };
 static size_t select_lines(enum medium medium)
 {
     lines.count = 0;
-    for (size_t i = 0; i < recorded.count; i++) {
+    for (size_t i = medium == TRACE ? folded : 0; i < recorded.count; i++) {
         const struct recorder_item *item = &recorded.items[i];
         bool is_marked = medium == PICTURE && (item->mark != DIAGRAM_EVENT || item->is_cited);
         if (!is_shown(item) && !is_marked) {
@@ -264,13 +295,13 @@ size_t recorder_length(void)
 }
 
 /* Ranks a line; the lowest ranks are left out first. A repetition ranks lowest, and evidence highest. A line
- * about a member that the finding names ranks as a main event. */
-static unsigned weight_of(size_t index)
+ * about a member that the finding names may rank as a main event. */
+static unsigned weight_of(size_t index, struct trace_style style)
 {
     const struct recorder_item *line = &lines.items[index];
     bool is_named = is_named_in_finding(line->from) || is_named_in_finding(line->to);
 
-    if (line->level == RECORD_EVIDENCE) {
+    if (line->level >= RECORD_EVIDENCE) {
         return RECORD_EVIDENCE;
     }
     for (size_t i = index > RECORDER_TRACE_LINES ? index - RECORDER_TRACE_LINES : 0; i < index; i++) {
@@ -280,11 +311,11 @@ static unsigned weight_of(size_t index)
             return RECORD_DETAIL;
         }
     }
-    return is_named ? RECORD_MAIN : line->level;
+    return is_named && style.favours_named ? RECORD_MAIN : line->level;
 }
 
-/* A long message is cut. A long sentence is wrapped, because it may end with a hint. */
-static void add_trace_line(struct buffer *out, const struct recorder_item *item)
+/* A long message is usually cut. A long sentence is wrapped, because it may end with a hint. */
+static void add_trace_line(struct buffer *out, const struct recorder_item *item, struct trace_style style)
 {
     struct text line = text_of(line_of(item));
     struct text fitting = text_of_width(line, TRACE_WIDTH - 1);
@@ -292,7 +323,7 @@ static void add_trace_line(struct buffer *out, const struct recorder_item *item)
     buffer_add_string(out, "    ");
     if (fitting.length == line.length) {
         buffer_add_text(out, line);
-    } else if (is_message(item)) {
+    } else if (is_message(item) && !style.wraps_messages) {
         buffer_add_text(out, fitting);
         buffer_add_string(out, "…");
     } else {
@@ -302,17 +333,16 @@ static void add_trace_line(struct buffer *out, const struct recorder_item *item)
     buffer_add_char(out, '\n');
 }
 
-void recorder_add_trace(struct buffer *out, size_t lines_max)
+void recorder_add_styled_trace(struct buffer *out, struct trace_style style)
 {
-    const size_t ending = 3; /* the last lines always stay */
     size_t count = select_lines(TRACE);
-    size_t excess = count > lines_max ? count - lines_max + 1 : 0;
+    size_t excess = count > style.lines_max ? count - style.lines_max + 1 : 0;
     size_t left_out = 0;
 
     /* A line that is left out gets the level RECORD_DETAIL. */
     for (unsigned weight = RECORD_DETAIL; weight <= RECORD_MAIN; weight++) {
-        for (size_t i = 0; left_out < excess && i + ending < lines.count; i++) {
-            if (lines.items[i].level != RECORD_DETAIL && weight_of(i) == weight) {
+        for (size_t i = 0; left_out < excess && i + style.ending < lines.count; i++) {
+            if (lines.items[i].level != RECORD_DETAIL && weight_of(i, style) == weight) {
                 lines.items[i].level = RECORD_DETAIL;
                 left_out++;
             }
@@ -323,9 +353,14 @@ void recorder_add_trace(struct buffer *out, size_t lines_max)
     }
     for (size_t i = 0; i < lines.count; i++) {
         if (lines.items[i].level != RECORD_DETAIL) {
-            add_trace_line(out, &lines.items[i]);
+            add_trace_line(out, &lines.items[i], style);
         }
     }
+}
+
+void recorder_add_trace(struct buffer *out, size_t lines_max)
+{
+    recorder_add_styled_trace(out, (struct trace_style){lines_max});
 }
 
 /* ---- the picture ---- */
@@ -372,7 +407,7 @@ static void draw_item(struct diagram *diagram, const struct recorder_item *item)
     } else if (is_message(item)) {
         diagram_arrive(diagram, item->arrow);
     } else if (item->from[0] != '\0') {
-        diagram_mark(diagram, item->from, item->mark, item->text + strlen(item->from));
+        diagram_mark(diagram, item->from, item->mark, with_count(item->text + strlen(item->from), item));
     } else {
         diagram_mark(diagram, nullptr, DIAGRAM_EVENT, item->text);
     }
@@ -389,7 +424,8 @@ static void draw_lines(struct diagram *diagram)
     for (size_t i = 0; i < lines.count; i++) {
         for (; next->moment <= (int64_t)lines.items[i].moment; next++) {
             struct recorder_item *message = &lines.items[next->line];
-            message->arrow = diagram_send(diagram, message->from, message->to, message->text);
+            message->arrow =
+                diagram_send(diagram, message->from, message->to, with_count(message->text, message));
         }
         draw_item(diagram, &lines.items[i]);
     }

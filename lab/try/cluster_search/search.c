@@ -29,6 +29,7 @@
 
 #define FAILURES_MAX   25     /* a share ends a stage after this many failing runs, because they are slow */
 #define REORDER_PASSES 2      /* each pass tries to move every step to every place */
+#define BLOCKS_FROM    24     /* steps; a shorter run can afford a replay for each step */
 #define LONG_SECONDS   20     /* of CPU time, for the replay of a random schedule, which also shrinks it */
 #define PROGRESS_US    100000 /* between two drawings of the progress bar */
 
@@ -84,23 +85,27 @@ static bool may_replay(void)
 
 /* ---- running ---- */
 
+/* How a run is made. It is hasty if the engine may omit long waits: see recorder_hurries. */
+enum manner { IN_FULL = 0, HASTY = 1, RECORDED = 2 };
+
 /* Simulates the current run under a time limit. Only a property in `fatal` ends a script, so that one
  * violation does not hide the others. */
-static unsigned run_current(unsigned fatal, bool recorded)
+static unsigned run_current(unsigned fatal, unsigned manner)
 {
     bool shrinks = share->current.replays && !is_script(&share->current);
     unsigned seconds = shrinks ? LONG_SECONDS : search->limits->run_s;
 
     setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = seconds}, nullptr);
     recorder.tolerated = is_script(&share->current) ? ~fatal : 0;
-    recorder_begin(recorded);
+    recorder_begin((manner & RECORDED) != 0);
+    recorder.may_hurry = (manner & HASTY) != 0;
     return search->engine->run(&share->current);
 }
 
-static bool violates(const struct cluster_run *run, unsigned property, bool recorded)
+static bool violates(const struct cluster_run *run, unsigned property, unsigned manner)
 {
     share->current = *run;
-    run_current(1U << property, recorded);
+    run_current(1U << property, manner);
     return recorder.failed && recorder.property == property;
 }
 
@@ -115,6 +120,18 @@ static void move_step(struct cluster_run *run, size_t from, size_t to)
     run->steps[to] = step;
 }
 
+/* Replaces the run by a shorter one, if the violation remains. */
+static bool adopt(struct cluster_run *run, const struct cluster_run *shorter, unsigned property)
+{
+    bool is_adopted = shorter->count < run->count && may_replay() && violates(shorter, property, HASTY) &&
+                      share->current.count < run->count;
+
+    if (is_adopted) {
+        *run = share->current;
+    }
+    return is_adopted;
+}
+
 /* Removes steps `first` and `second`, which may be the same, if the violation remains. */
 static bool remove_steps(struct cluster_run *run, unsigned property, size_t first, size_t second)
 {
@@ -126,12 +143,22 @@ static bool remove_steps(struct cluster_run *run, unsigned property, size_t firs
             shorter.steps[shorter.count++] = run->steps[i];
         }
     }
-    bool removed = shorter.count < run->count && may_replay() && violates(&shorter, property, false) &&
-                   share->current.count < run->count;
-    if (removed) {
-        *run = share->current;
+    return adopt(run, &shorter, property);
+}
+
+/* Tries to remove halves of a long run, then quarters, and so on. */
+static void remove_blocks(struct cluster_run *run, unsigned property)
+{
+    for (size_t size = run->count / 2; size > 1 && run->count >= BLOCKS_FROM; size /= 2) {
+        for (size_t first = 0; first + size <= run->count;) {
+            struct cluster_run shorter = *run;
+
+            shorter.count -= size;
+            memcpy(&shorter.steps[first], &run->steps[first + size],
+                   (shorter.count - first) * sizeof *run->steps);
+            first += adopt(run, &shorter, property) ? 0 : size;
+        }
     }
-    return removed;
 }
 
 /* Tries once to remove each step, the earliest first. */
@@ -184,7 +211,8 @@ static void reorder(struct property_result *result, unsigned property)
             continue;
         }
         move_step(&moved, from, to);
-        if (may_replay() && violates(&moved, property, true) && recorder_length() < result->length) {
+        if (may_replay() && violates(&moved, property, HASTY | RECORDED) &&
+            recorder_length() < result->length) {
             result->smallest = moved;
             result->length = recorder_length();
         }
@@ -207,14 +235,20 @@ static void add_failure(struct cluster_run run, unsigned property)
 
     if (result->counts.broken < search->limits->candidates && is_simpler(run.stage, 0, result)) {
         run.replays = is_script(&run);
+        const struct cluster_run original = run;
+
         allow_replays(search->limits->shrink_s);
+        if (search->limits->removes_blocks) {
+            remove_blocks(&run, property);
+        }
         if (search->limits->shrinks_forward) {
             shrink_forward(&run, property);
         }
         shrink(&run, property, false);
         shrink(&run, property, true);
-        violates(&run, property, true);
+        violates(&run, property, HASTY | RECORDED);
         if (is_simpler(run.stage, recorder_length(), result)) {
+            result->original = original;
             result->smallest = run;
             result->smallest.replays = true;
             result->length = recorder_length();
@@ -227,7 +261,12 @@ static void add_failure(struct cluster_run run, unsigned property)
 static bool count_run(unsigned stage, uint64_t seed)
 {
     share->current = (struct cluster_run){.stage = stage, .seed = seed, .variant = search->variant};
-    unsigned checked = run_current(0, false);
+    unsigned checked = run_current(0, HASTY);
+
+    if (recorder.failed && recorder.has_hurried) {
+        share->current.replays = true;
+        checked = run_current(0, IN_FULL);
+    }
     const struct cluster_run run = share->current;
     const struct recorder end = recorder;
 
@@ -286,6 +325,7 @@ static void add_share(const struct search_share *part)
         struct property_result *sum = &search->sum.of[p];
         if (result->counts.broken > 0 && is_simpler(result->smallest.stage, result->length, sum)) {
             sum->smallest = result->smallest;
+            sum->original = result->original;
             sum->length = result->length;
         }
         sum->counts.held += result->counts.held;
@@ -297,14 +337,25 @@ static void add_share(const struct search_share *part)
 
 static int warnings = STDERR_FILENO; /* the original standard error, also in a child */
 
-static void save(const char *name, const char *extension, struct buffer *text)
+static void save(const char *path, struct buffer *text)
 {
-    int number = file_replace(cluster_saved_path(search, name, extension), buffer_text(text), 0666);
+    int number = file_replace(path, buffer_text(text), 0666);
 
     if (number != 0) {
-        dprintf(warnings, "lab: %s: %s\n", cluster_saved_path(search, name, extension), strerror(number));
+        dprintf(warnings, "lab: %s: %s\n", path, strerror(number));
     }
     buffer_free(text);
+}
+
+/* Shrinking is hasty, so its result may fail only for that reason. Returns false if no run fails any more. */
+static bool record_smallest(struct property_result *result, unsigned property)
+{
+    if (violates(&result->smallest, property, RECORDED)) {
+        return true;
+    }
+    result->smallest = result->original;
+    result->smallest.replays = true;
+    return violates(&result->smallest, property, RECORDED);
 }
 
 /* Stores the trace, and writes the steps, the picture and the scene. */
@@ -316,19 +367,19 @@ static void save_smallest(unsigned property)
     struct buffer text = {};
 
     reorder(result, property);
-    if (!violates(&result->smallest, property, true)) {
+    if (!record_smallest(result, property)) {
         snprintf(recorder.finding, sizeof recorder.finding, "%s",
                  _("This run failed once, but passed when repeated. The program is not deterministic"));
     }
     memcpy(result->finding, recorder.finding, sizeof recorder.finding);
-    recorder_add_trace(&text, search->limits->trace_lines);
+    recorder_add_styled_trace(&text, search->limits->trace);
     text_copy(result->trace, sizeof result->trace, buffer_text(&text));
     buffer_clear(&text);
     buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);
-    save(about->name, ".steps", &text);
+    save(cluster_own_path(search, about->name, ".steps"), &text);
     recorder_add_picture(&text, _(about->title),
                          search->engine->legend != nullptr ? _(search->engine->legend) : "");
-    save(about->name, ".html", &text);
+    save(cluster_saved_path(search, about->name, ".html"), &text);
     unlink(cluster_saved_path(search, about->name, ".scene"));
     directory_remove(cluster_saved_path(search, about->name, ".rules"), nullptr);
     if (cluster_scene_obstacle(search, property) == nullptr && copy != nullptr &&
@@ -337,7 +388,7 @@ static void save_smallest(unsigned property)
         buffer_add_format(&text, "version " ORDEM_VERSION "\nrule %s.rules\n", about->name);
         recorder_add_scene(&text);
         buffer_add_string(&text, "  expect violated\n");
-        save(about->name, ".scene", &text);
+        save(cluster_saved_path(search, about->name, ".scene"), &text);
     }
 }
 
@@ -361,12 +412,11 @@ static void save_share(unsigned number)
 
 /* ---- repeating a saved run ---- */
 
-/* Returns false if no run is saved under this name. */
-static bool read_saved(const char *name, struct cluster_run *run)
+/* Returns false if this file has no saved run. */
+static bool read_saved(const char *path, struct cluster_run *run)
 {
     struct buffer saved = {};
-    bool is_whole = file_read(cluster_saved_path(search, name, ".steps"), sizeof *run, &saved) == 0 &&
-                    saved.length == sizeof *run;
+    bool is_whole = file_read(path, sizeof *run, &saved) == 0 && saved.length == sizeof *run;
 
     if (is_whole) {
         memcpy(run, saved.bytes, sizeof *run);
@@ -375,24 +425,25 @@ static bool read_saved(const char *name, struct cluster_run *run)
     return is_whole && run->stage < CLUSTER_STAGES && run->count <= CLUSTER_STEPS;
 }
 
-/* The first share repeats the run that an earlier search has saved, perhaps with another seed. That run
- * counts only if it fails, so it changes nothing in the answer for a correct program. */
+/* The first share repeats the run that an earlier search has saved for this path, perhaps with another seed.
+ * That run counts only if it fails, so it changes nothing in the answer for a correct program. */
 static void repeat_saved(unsigned number)
 {
     struct cluster_run run;
 
-    if (number != 0 || !read_saved(search->task->properties[0].name, &run)) {
+    if (number != 0 ||
+        !read_saved(cluster_own_path(search, search->task->properties[0].name, ".steps"), &run)) {
         return;
     }
     run.stage = MAX(run.stage, search->engine->first_stage);
     share->current = run;
-    run_current(0, false);
+    run_current(0, IN_FULL);
     if (recorder.failed) {
         struct property_result *result = &search->sum.of[recorder.property];
 
         search->sum.runs++;
         result->counts.broken++;
-        result->smallest = run;
+        result->smallest = result->original = run;
     }
 }
 
@@ -458,7 +509,7 @@ static void repeat_crash(unsigned)
 {
     echo_events();
     share->current.replays = is_script(&share->current);
-    run_current(0, true);
+    run_current(0, RECORDED);
 }
 
 /* Repeats a run that has crashed, now with the recorder on, and prints its last steps. If the engine gave up,
@@ -568,13 +619,17 @@ int cluster_search_again(struct cluster_search *searched, const char *name)
     while (property < CLUSTER_PROPERTIES && strcmp(search->task->properties[property].name, name) != 0) {
         property++;
     }
-    if (property == CLUSTER_PROPERTIES || !read_saved(name, &run)) {
+    /* A run that version 2.1.0 or an earlier one has saved belongs to no path. */
+    bool is_saved = read_saved(cluster_own_path(search, name, ".steps"), &run) ||
+                    read_saved(cluster_saved_path(search, name, ".steps"), &run);
+
+    if (property == CLUSTER_PROPERTIES || !is_saved) {
         fprintf(stderr, _("lab: no saved run breaks %s: run lab try without --again first\n"), name);
         return OUTCOME_UNKNOWN;
     }
     share = search->shares;
     echo_events();
-    violates(&run, property, true);
+    violates(&run, property, RECORDED);
     if (recorder.failed) {
         printf("  ✗ %s.\n", recorder.finding);
         return OUTCOME_VIOLATED;
@@ -635,7 +690,7 @@ static const struct search_limits limits_for_rules = {
     .shrink_s = INFINITY,
     .reorder_s = INFINITY,
     .tries_all_moves = true,
-    .trace_lines = RECORDER_TRACE_LINES,
+    .trace = RECORDER_USUAL_TRACE,
 };
 
 int cluster_main(const struct cluster_engine *engine, bool is_impure, int argc, char **argv)

@@ -18,9 +18,10 @@ struct search_limits {
     uint64_t replays; /* to shrink one run, or to reorder it */
     double shrink_s, reorder_s;
     bool shrinks_forward; /* first; it saves replays, because a removed step takes its effects along */
+    bool removes_blocks;  /* of steps, while a run is long */
     bool tries_all_moves; /* otherwise reordering only moves a step behind one with the same message */
 
-    size_t trace_lines;
+    struct trace_style trace;
     bool saves_only_first; /* of the violated properties */
     bool repeats_saved;    /* if no new run fails; the properties must share one name, and so one saved run */
 };
@@ -28,7 +29,8 @@ struct search_limits {
 struct property_result {
     struct try_counts counts;
     struct cluster_run smallest;
-    size_t length; /* of the smallest run's trace, in lines */
+    struct cluster_run original; /* before it was shrunk */
+    size_t length;               /* of the smallest run's trace, in lines */
     char finding[sizeof recorder.finding];
     char trace[RECORDER_WHOLE_LINES * 160];
 };
@@ -69,6 +71,9 @@ int cluster_search_again(struct cluster_search *search, const char *name);
 /* The path of a saved file. It is valid until the next call. */
 const char *cluster_saved_path(const struct cluster_search *search, const char *name, const char *extension);
 
+/* The same for a file that belongs to the rule's path, so that no other rule uses it. */
+const char *cluster_own_path(const struct cluster_search *search, const char *name, const char *extension);
+
 /* Returns why the smallest run has no scene, or nullptr if it has one. */
 const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned property);
 
@@ -78,9 +83,8 @@ unsigned cluster_find_shown(const struct cluster_search *search);
 /* Prints how often a property has held, and ends the line. */
 void cluster_print_held(struct try_counts counts);
 
-/* Prints a line such as "  All steps: lab try paxos --again agreement --rule FILE". */
-void cluster_print_command(FILE *out, const struct cluster_search *search, const char *label,
-                           const char *options);
+/* Prints a line such as "  All steps: lab try paxos --again agreement". */
+void cluster_print_command(FILE *out, const char *label, const char *options);
 
 /* Prints the trace of the smallest run, and where to see more. `legend` may be nullptr. `again` has the
  * options that repeat it. The trace becomes the screen's steps, and the legend its details. */

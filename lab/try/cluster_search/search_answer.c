@@ -1,6 +1,7 @@
 /* The output of a search, as text or as JSON. */
 #include "lab/try/cluster_search/search.h"
 
+#include "common/base/random.h"
 #include "common/config.h"
 #include "common/system/file.h"
 #include "common/system/path.h"
@@ -8,6 +9,7 @@
 #include "lab/base/wrap.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #define TITLE_WIDTH 26 /* columns */
 
@@ -16,6 +18,17 @@ const char *cluster_saved_path(const struct cluster_search *search, const char *
     static char path[PATH_MAX];
 
     return path_format(path, "%s.found/%s%s", search->program, name, extension);
+}
+
+const char *cluster_own_path(const struct cluster_search *search, const char *name, const char *extension)
+{
+    char rule[PATH_MAX];
+
+    if (!search->limits->repeats_saved || realpath(search->rule, rule) == nullptr) {
+        return cluster_saved_path(search, name, extension);
+    }
+    return cluster_saved_path(search, STRING_OF("%s.%016" PRIx64, name, random_hash(text_of(rule))),
+                              extension);
 }
 
 const char *cluster_scene_obstacle(const struct cluster_search *search, unsigned property)
@@ -61,15 +74,9 @@ void cluster_print_held(struct try_counts counts)
     putchar('\n');
 }
 
-void cluster_print_command(FILE *out, const struct cluster_search *search, const char *label,
-                           const char *options)
+void cluster_print_command(FILE *out, const char *label, const char *options)
 {
-    fprintf(out, "  %s%s try %s %s", label, config_text(TRY_LAB_VARIABLE, "lab"), search->task->name,
-            options);
-    if (search->rule[0] != '\0') {
-        try_print_argument(out, "--rule", search->rule);
-    }
-    fputc('\n', out);
+    fprintf(out, "  %s%s %s\n", label, config_text(TRY_WORDS_VARIABLE, "lab try"), options);
 }
 
 void cluster_print_smallest(struct screen *screen, const struct cluster_search *search, unsigned property,
@@ -92,7 +99,7 @@ void cluster_print_smallest(struct screen *screen, const struct cluster_search *
         fprintf(out, "  %s\n", legend);
         screen->details.end = screen_offset(screen);
     }
-    cluster_print_command(out, search, _("All steps: "), again);
+    cluster_print_command(out, _("All steps: "), again);
     fprintf(out, _("  Report:    %s\n"), cluster_saved_path(search, name, ".html"));
 }
 

@@ -271,7 +271,7 @@ static bool has_primary(void)
  * post will report the stall. */
 static void begin(void)
 {
-    trace_hide_repetitions(true);
+    trace_fold_repetitions(true);
     trace_mute(true);
     start_dead_servers(NO_PROCESS);
     pass_time(STALL_TIMEOUT, has_primary);

@@ -4,17 +4,18 @@
 
 #define DO_CONDITION 100 /* the kind of their steps, above those of stores.h and chat.h */
 #define LONG_BYTES   600
+#define LETTERS      26
 
 /* The percentage of runs with each condition. */
 static const unsigned percent_of[CONDITIONS] = {
     [CONDITION_SPACES] = 15,        [CONDITION_PUNCTUATION] = 10,      [CONDITION_LONG_TEXTS] = 8,
     [CONDITION_SHARED_FOLDER] = 15, [CONDITION_PREFETCH] = 30,         [CONDITION_EARLY_ANSWER] = 30,
     [CONDITION_LATE_SERVER] = 40,   [CONDITION_KILL_IN_RECOVERY] = 20, [CONDITION_SEVERAL_NAMES] = 25,
-    [CONDITION_SAME_TEXT] = 15,
+    [CONDITION_SAME_TEXT] = 15,     [CONDITION_NO_LAST_SET] = 60,
 };
 
 static bool holds[CONDITIONS];
-static struct buffer typed; /* the texts of a run differ only in their first letter */
+static struct buffer suffix; /* the texts of a run differ only in their labels */
 
 static bool has_step(const struct cluster_run *run, enum condition condition)
 {
@@ -35,20 +36,19 @@ static void append_steps(struct cluster_run *run)
     }
 }
 
-static void compose_text(void)
+static void compose_suffix(void)
 {
     static const char words[] = " bom dia"; /* input, so it is the same in every language */
 
-    buffer_clear(&typed);
-    buffer_add_char(&typed, 'A');
+    buffer_clear(&suffix);
     if (holds[CONDITION_SPACES]) {
-        buffer_add_string(&typed, words);
+        buffer_add_string(&suffix, words);
     }
     if (holds[CONDITION_PUNCTUATION]) {
-        buffer_add_string(&typed, ",;|:=\"é'\\%s");
+        buffer_add_string(&suffix, ",;|:=\"é'\\%s");
     }
-    while (holds[CONDITION_LONG_TEXTS] && typed.length < LONG_BYTES) {
-        buffer_add_char(&typed, 'a');
+    while (holds[CONDITION_LONG_TEXTS] && suffix.length < LONG_BYTES - 1) {
+        buffer_add_char(&suffix, 'a');
     }
 }
 
@@ -61,7 +61,7 @@ void conditions_begin(struct cluster_run *run)
     }
     run->count = 0;
     append_steps(run);
-    compose_text();
+    compose_suffix();
 }
 
 void conditions_end(struct cluster_run *run)
@@ -82,10 +82,22 @@ bool condition_holds(enum condition condition)
     return holds[condition];
 }
 
+const char *conditions_label(unsigned number, char label[LABEL_SIZE])
+{
+    label[0] = (char)('A' + number % LETTERS);
+    label[1] = (char)(number < LETTERS ? '\0' : '1' + number / LETTERS);
+    label[2] = '\0';
+    return label;
+}
+
 const char *conditions_text(unsigned number)
 {
-    typed.bytes[0] = (char)('A' + number);
-    return buffer_string(&typed);
+    static struct buffer text;
+
+    buffer_clear(&text);
+    buffer_add_string(&text, conditions_label(number, (char[LABEL_SIZE]){}));
+    buffer_add_text(&text, buffer_text(&suffix));
+    return buffer_string(&text);
 }
 
 /* True if this SET or post uses the second key, channel or user. The first one does, so that one command can
@@ -107,5 +119,7 @@ const char *conditions_channel(unsigned number)
 
 unsigned conditions_number_of(const char *text)
 {
-    return (unsigned)(text[0] - 'A');
+    bool has_digit = text[0] != '\0' && text[1] >= '2' && text[1] <= '9';
+
+    return (unsigned)(text[0] - 'A') + (has_digit ? (unsigned)(text[1] - '1') * LETTERS : 0);
 }

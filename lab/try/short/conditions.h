@@ -18,6 +18,7 @@ enum condition {
     CONDITION_KILL_IN_RECOVERY, /* a process that restarts is killed again while `main` changes a file */
     CONDITION_SEVERAL_NAMES,    /* SETs have two keys; posts have two channels and two users */
     CONDITION_SAME_TEXT,        /* a user types an earlier SET or post again */
+    CONDITION_NO_LAST_SET,      /* the nodes must catch up before any further SET, if the level allows that */
     CONDITIONS
 };
 
@@ -29,8 +30,12 @@ void conditions_end(struct cluster_run *run);
 
 bool condition_holds(enum condition condition);
 
-/* Returns the value or the post with this number. It begins with a letter, A for 0, and is valid until the
- * next call. */
+/* Writes the label of the value or the post with this number, and returns it: A to Z, then A2 to Z2, and so
+ * on. */
+#define LABEL_SIZE 3
+const char *conditions_label(unsigned number, char label[LABEL_SIZE]);
+
+/* Returns the whole text. It begins with the label, and is valid until the next call. */
 const char *conditions_text(unsigned number);
 
 /* Return the key of the SET with this number, and the channel of the post. */
@@ -42,7 +47,7 @@ const char *conditions_channel(unsigned number);
 #define USUAL_CHANNEL "geral"
 #define OTHER_CHANNEL "sala"
 
-/* Returns the number of a text's first letter. It may be any number, if the text was never typed. */
+/* Returns the number of a text's label. It may be any number, if the text was never typed. */
 unsigned conditions_number_of(const char *text);
 
 #endif

@@ -3,7 +3,7 @@
 #include "common/base/buffer.h"
 #include "common/base/words.h"
 #include "common/memory.h"
-#include "lab/try/short/conditions.h"
+#include "lab/try/short/world.h"
 
 #include <msgpack.h>
 #include <stdio.h>
@@ -12,8 +12,9 @@
 /* The fields that name the kind of a message, the most specific first. */
 static const char *const kind_fields[] = {"control", "service", "kind", "command_type"};
 
-/* The fields that the shared code fills in, and that tell a reader nothing. */
-#define HIDDEN_FIELDS "message_uuid timestamp sender_id ordem_local process clock request_id"
+#define KNOWN_IDS_MAX 256
+#define ITEMS_MAX     3   /* of a list of commands or messages */
+#define WALL_CLOCK    1e9 /* a "timestamp" above this is a time of day, and no clock of the student's */
 
 /* ---- parsing ---- */
 
@@ -102,8 +103,70 @@ bool content_is_heartbeat(const cJSON *message)
     return document_is(message, "service", "heartbeat coordinator");
 }
 
+/* ---- the ids of commands ---- */
+
+static struct known_id {
+    uint64_t hash;
+    cJSON *command; /* only its type, key and value */
+} known_ids[KNOWN_IDS_MAX];
+static size_t known_count;
+
+static bool is_command(const cJSON *message)
+{
+    return document_string(message, "command_type")[0] != '\0';
+}
+
+/* Returns nullptr for an id that no message has explained. */
+static const cJSON *command_with_id(const char *id)
+{
+    const uint64_t hash = random_hash(text_of(id));
+
+    for (size_t i = 0; i < known_count; i++) {
+        if (known_ids[i].hash == hash) {
+            return known_ids[i].command;
+        }
+    }
+    return nullptr;
+}
+
+static void learn_ids(const cJSON *item)
+{
+    const char *id = document_string(item, "message_uuid");
+
+    if (is_command(item) && id[0] != '\0' && known_count < KNOWN_IDS_MAX && command_with_id(id) == nullptr) {
+        cJSON *command = cJSON_CreateObject();
+
+        for (const cJSON *field = item->child; field != nullptr; field = field->next) {
+            if (text_is_one_of(text_of(field->string), "command_type key value")) {
+                cJSON_AddItemToObject(command, field->string, cJSON_Duplicate(field, true));
+            }
+        }
+        known_ids[known_count++] = (struct known_id){random_hash(text_of(id)), command};
+    }
+    for (const cJSON *inner = item != nullptr ? item->child : nullptr; inner != nullptr;
+         inner = inner->next) {
+        learn_ids(inner);
+    }
+}
+
+void content_learn_ids(struct text bytes)
+{
+    cJSON *message = content_parse(bytes);
+
+    learn_ids(message);
+    cJSON_Delete(message);
+}
+
+void content_forget_ids(void)
+{
+    while (known_count > 0) {
+        cJSON_Delete(known_ids[--known_count].command);
+    }
+}
+
 /* ---- words ---- */
 
+static void add_value(struct buffer *out, const cJSON *value);
 static void add_object(struct buffer *out, const cJSON *message);
 
 /* Appends a space, unless a bracket has just opened. */
@@ -132,19 +195,33 @@ const char *content_quote(const char *text, char words[CONTENT_WORDS_SIZE])
     return words;
 }
 
+/* A long log would push the other fields out of the line. A vector of numbers stays whole. */
+static void add_list(struct buffer *out, const cJSON *list)
+{
+    const int count = cJSON_GetArraySize(list);
+    const int omitted = count > ITEMS_MAX && !cJSON_IsNumber(list->child) ? count - (ITEMS_MAX - 1) : 0;
+
+    buffer_add_char(out, '[');
+    if (omitted > 0) {
+        buffer_add_format(out, _("%d more, "), omitted);
+    }
+    for (const cJSON *item = cJSON_GetArrayItem(list, omitted); item != nullptr; item = item->next) {
+        add_value(out, item);
+        buffer_add_string(out, item->next != nullptr ? ", " : "");
+    }
+    buffer_add_char(out, ']');
+}
+
 static void add_value(struct buffer *out, const cJSON *value)
 {
-    if (cJSON_IsObject(value)) {
+    const cJSON *command = cJSON_IsString(value) ? command_with_id(value->valuestring) : nullptr;
+
+    if (cJSON_IsObject(value) || command != nullptr) {
         buffer_add_char(out, '(');
-        add_object(out, value);
+        add_object(out, command != nullptr ? command : value);
         buffer_add_char(out, ')');
     } else if (cJSON_IsArray(value)) {
-        buffer_add_char(out, '[');
-        for (const cJSON *item = value->child; item != nullptr; item = item->next) {
-            add_value(out, item);
-            buffer_add_string(out, item->next != nullptr ? ", " : "");
-        }
-        buffer_add_char(out, ']');
+        add_list(out, value);
     } else if (cJSON_IsString(value)) {
         char words[CONTENT_WORDS_SIZE];
         buffer_add_string(out, content_quote(value->valuestring, words));
@@ -155,26 +232,31 @@ static void add_value(struct buffer *out, const cJSON *value)
     }
 }
 
-/* True for a field that a trace omits, such as the sender, which the line names already, or an unused field
- * of Paxos, which is 0. */
+/* True for a field that the shared code fills in, and that tells a reader nothing: an id, the sender, which
+ * the line names already, or an unused field of Paxos, which is 0. */
+static bool is_boilerplate(const cJSON *message, const cJSON *field)
+{
+    const struct text name = text_of(field->string);
+
+    if (world.part->is_chat) {
+        return text_is_one_of(name, "timestamp clock process request_id sender_id user rank description") ||
+               (text_is(name, "channel") && !condition_holds(CONDITION_SEVERAL_NAMES));
+    }
+    if (is_command(message)) {
+        return text_is_one_of(name, "message_uuid sender_id ordem_local") ||
+               (text_is(name, "timestamp") && field->valuedouble > WALL_CLOCK);
+    }
+    if (world.part->is_paxos && cJSON_HasObjectItem(message, "process")) {
+        return text_is_one_of(name, "from process") || (cJSON_IsNumber(field) && field->valuedouble == 0);
+    }
+    return text_is(name, "sender_id") && cJSON_HasObjectItem(message, "control");
+}
+
 static bool is_hidden(const cJSON *message, const cJSON *field)
 {
-    struct text name = text_of(field->string);
-    bool is_paxos = cJSON_HasObjectItem(message, "process");
-    bool is_chat = cJSON_HasObjectItem(message, "service");
-    bool is_zero = cJSON_IsNumber(field) && field->valuedouble == 0;
+    const struct text name = text_of(field->string);
 
-    if (is_paxos && (text_is(name, "from") || is_zero)) {
-        return true;
-    }
-    if (text_is(name, "channel")) {
-        return !condition_holds(CONDITION_SEVERAL_NAMES);
-    }
-    if (is_chat && text_is_one_of(name, "rank description")) {
-        return true;
-    }
-    return text_is_one_of(name, HIDDEN_FIELDS) || text_is_one_of(name, "seq user") ||
-           text_is(name, kind_field_of(message));
+    return is_boilerplate(message, field) || text_is(name, "seq") || text_is(name, kind_field_of(message));
 }
 
 static void add_number(struct buffer *out, const cJSON *message)
@@ -196,6 +278,10 @@ static void add_label(struct buffer *out, const char *field)
     static const char *const translated[] = {N_("ballot="), N_("voted_ballot="), N_("promised=")};
     const char *label = STRING_OF("%s=", field);
 
+    if (command_with_id(field) != nullptr) {
+        add_value(out, &(cJSON){.type = cJSON_String, .valuestring = (char *)field});
+        label = "=";
+    }
     for (size_t i = 0; i < COUNT_OF(translated); i++) {
         if (strcmp(label, translated[i]) == 0) {
             label = _(translated[i]);
@@ -207,14 +293,14 @@ static void add_label(struct buffer *out, const char *field)
 /* As on a node's screen, a command has its number first. */
 static void add_object(struct buffer *out, const cJSON *message)
 {
-    bool is_command = strcmp(kind_field_of(message), "command_type") == 0;
+    bool has_number_first = strcmp(kind_field_of(message), "command_type") == 0;
 
-    if (is_command) {
+    if (has_number_first) {
         add_number(out, message);
     }
     separate(out);
     buffer_add_string(out, content_kind(message));
-    if (!is_command) {
+    if (!has_number_first) {
         add_number(out, message);
     }
     for (const cJSON *field = message->child; field != nullptr; field = field->next) {
@@ -222,7 +308,8 @@ static void add_object(struct buffer *out, const cJSON *message)
             continue;
         }
         separate(out);
-        if (!text_is_one_of(text_of(field->string), "key value command message messages status")) {
+        if (!text_is_one_of(text_of(field->string),
+                            "key value command message_uuid message messages status")) {
             add_label(out, field->string);
         }
         add_value(out, field);

@@ -4,7 +4,7 @@
 
 #include "common/json/document.h"
 
-#define CONTENT_WORDS_SIZE 128
+#define CONTENT_WORDS_SIZE 256
 
 /* Reads JSON or MessagePack. The fields of a chat message's "data" become fields of the message. The caller
  * frees the result, which is nullptr for other bytes. */
@@ -19,7 +19,12 @@ bool content_is_heartbeat(const cJSON *message);
 /* Describes a value or a post: A, "A bom dia", or "Aaaaaaaa…" (600 bytes) */
 const char *content_quote(const char *text, char words[CONTENT_WORDS_SIZE]);
 
-/* Describes a message in one line, without its ids and clocks: promise #1 ballot=12 (SET x A) */
+/* Remembers the commands in a message by their ids, until the next run. content_words then writes a command
+ * in the place of its id. */
+void content_learn_ids(struct text bytes);
+void content_forget_ids(void);
+
+/* Describes a message, with each field that the student has added: promise #1 ballot=12 (SET x A) */
 const char *content_words(struct text bytes, char words[CONTENT_WORDS_SIZE]);
 
 #endif

@@ -167,8 +167,13 @@ const char *process_folder(const struct short_process *process, char path[PATH_M
 
 static void reap(struct short_process *process)
 {
+    struct rusage usage = {};
+
     close(process->socket);
-    waitpid(process->pid, &process->status, 0);
+    close(process->events[0]);
+    close(process->events[1]);
+    wait4(process->pid, &process->status, 0, &usage);
+    process->memory_kib = usage.ru_maxrss;
     process->pid = 0;
     process->timer_due_us = NO_TIMER;
 }
@@ -227,7 +232,7 @@ static void begin_step(const struct short_process *process, struct step_event ev
     mailbox->event = event;
     mailbox->act_count = mailbox->byte_count = mailbox->printed_at_act = 0;
     mailbox->unsupported[0] = '\0';
-    mailbox->has_killed_itself = false;
+    mailbox->has_killed_itself = mailbox->lacks_memory = mailbox->lacks_command = false;
     if (mailbox->has_trace && ftruncate(output, 0) != 0) {
         fail("ftruncate");
     }
@@ -246,7 +251,17 @@ static void replace_environment(const char *name, const char *nodes)
 }
 
 /* The positions of the arguments with which the engine starts a separate program. */
-enum { WORD_MARK = 1, WORD_NAME, WORD_ROLE, WORD_NODES, WORD_SEED, WORD_MAILBOX, WORD_SOCKET, WORDS };
+enum {
+    WORD_MARK = 1,
+    WORD_NAME,
+    WORD_ROLE,
+    WORD_NODES,
+    WORD_SEED,
+    WORD_MAILBOX,
+    WORD_EVENTS,
+    WORD_SOCKET,
+    WORDS
+};
 
 [[noreturn]] static void execute(const struct short_process *process, int socket, uint64_t seed)
 {
@@ -258,9 +273,11 @@ enum { WORD_MARK = 1, WORD_NAME, WORD_ROLE, WORD_NODES, WORD_SEED, WORD_MAILBOX,
                                           [WORD_NODES] = process->nodes,
                                           [WORD_SEED] = STRING_OF("%" PRIu64, seed),
                                           [WORD_MAILBOX] = STRING_OF("%d", mailbox_file),
+                                          [WORD_EVENTS] = STRING_OF("%d", process->events[0]),
                                           [WORD_SOCKET] = STRING_OF("%d", socket)};
 
     fcntl(socket, F_SETFD, 0); /* keeps it open */
+    fcntl(process->events[0], F_SETFD, 0);
     fcntl(mailbox_file, F_SETFD, 0);
     isolation_enter(top);
     execv(words[0], (char *const *)words);
@@ -272,13 +289,14 @@ void process_run_if_started(int argc, char **argv)
     if (argc != WORDS || strcmp(argv[WORD_MARK], PROCESS_MARK) != 0) {
         return;
     }
+    int events = (int)strtol(argv[WORD_EVENTS], nullptr, 10);
     int socket = (int)strtol(argv[WORD_SOCKET], nullptr, 10);
     uint64_t seed = strtoull(argv[WORD_SEED], nullptr, 10);
 
     mailbox = map_mailbox((int)strtol(argv[WORD_MAILBOX], nullptr, 10));
     crash_report_frames = mailbox->has_trace ? CRASH_REPORT_FRAMES : 0;
     replace_environment(argv[WORD_NAME], argv[WORD_NODES]);
-    inside_run((struct short_incarnation){mailbox, socket, argv[WORD_ROLE], seed});
+    inside_run((struct short_incarnation){mailbox, events, socket, argv[WORD_ROLE], seed});
 }
 
 [[noreturn]] static void become(const struct short_process *process, int socket, uint64_t seed)
@@ -299,7 +317,7 @@ void process_run_if_started(int argc, char **argv)
         execute(process, socket, seed);
     }
     replace_environment(process->member->name, process->nodes);
-    inside_run((struct short_incarnation){mailbox, socket, process->member->role, seed});
+    inside_run((struct short_incarnation){mailbox, process->events[0], socket, process->member->role, seed});
 }
 
 enum step_end process_start(struct short_process *process, uint64_t seed, unsigned dies_at)
@@ -309,6 +327,9 @@ enum step_end process_start(struct short_process *process, uint64_t seed, unsign
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         fail("socketpair");
+    }
+    if (pipe2(process->events, O_CLOEXEC) != 0) {
+        fail("pipe");
     }
     setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &interval, sizeof interval);
     begin_step(process, (struct step_event){.dies_at = dies_at});
@@ -337,7 +358,9 @@ enum step_end process_step(struct short_process *process, struct step_event even
     if (input.length > 0) {
         memcpy(mailbox->input, input.bytes, input.length);
     }
-    send(process->socket, "", 1, MSG_NOSIGNAL);
+    if (write(process->events[1], "", 1) != 1) {
+        fail("write");
+    }
     return finish_step(process);
 }
 

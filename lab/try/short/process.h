@@ -17,7 +17,9 @@ struct short_process {
     unsigned number;    /* in its run */
     pid_t pid;          /* 0 while it does not run */
     int socket;
-    int status; /* of waitpid, after it has ended */
+    int events[2];   /* a pipe; while the engine keeps both ends, a write cannot raise SIGPIPE */
+    int status;      /* of waitpid, after it has ended */
+    long memory_kib; /* the most that it has used, after it has ended */
     unsigned incarnations;
     uint64_t timer_due_us;
 };

@@ -4,37 +4,43 @@
  * The causes of a cause need no bit, because the delivery of that cause is judged, too. */
 #include "lab/try/short/stores.h"
 
-static unsigned sent_by(unsigned process)
+/* Returns the causes of a SET that this process sends now. */
+static struct set_mask causes_at(unsigned process)
 {
-    unsigned sent = 0;
+    const bool is_causal = world.level->order == LEVEL_CAUSAL_ORDER;
+    struct set_mask causes = {};
 
     for (unsigned set = 0; set < stores.set_count; set++) {
-        if (stores.sets[set].typist == process && stores.sets[set].is_sent) {
-            sent |= 1U << set;
+        bool was_sent = stores.sets[set].typist == process && stores.sets[set].is_sent;
+
+        if ((was_sent && world.level->order == LEVEL_FIFO_ORDER) ||
+            (is_causal && (was_sent || has_delivered(process, set)))) {
+            mask_add(&causes, set);
         }
     }
-    return sent;
+    return causes;
 }
 
-/* Returns the causes of a SET that this process sends now. */
-static unsigned causes_at(unsigned process)
+/* Returns the first cause of a SET that is not among `earlier`, or set_count. */
+static unsigned find_missing_cause(unsigned set, struct set_mask earlier)
 {
-    if (world.level->order == LEVEL_CAUSAL_ORDER) {
-        return sent_by(process) | stores.delivered[process];
+    for (unsigned cause = 0; cause < stores.set_count; cause++) {
+        if (cause != set && mask_has(stores.sets[set].causes, cause) && !mask_has(earlier, cause)) {
+            return cause;
+        }
     }
-    return world.level->order == LEVEL_FIFO_ORDER ? sent_by(process) : 0;
+    return stores.set_count;
 }
 
 /* `earlier` has the SETs that the process has delivered before this one, which it did at `moment`. */
-static void check_causes(unsigned process, unsigned set, unsigned earlier, size_t moment)
+static void check_causes(unsigned process, unsigned set, struct set_mask earlier, size_t moment)
 {
-    const unsigned missing = stores.sets[set].causes & ~earlier;
+    const unsigned cause = find_missing_cause(set, earlier);
     const unsigned sender = stores.sets[set].typist;
 
-    if (missing == 0) {
+    if (cause == stores.set_count) {
         return;
     }
-    const unsigned cause = (unsigned)__builtin_ctz(missing);
     const bool has_same_sender = stores.sets[cause].typist == sender && stores.sets[cause].is_sent;
 
     recorder_cite(has_same_sender ? stores.sets[cause].sending : stores.sets[cause].deliveries[sender]);
@@ -55,10 +61,7 @@ void causes_note_send(unsigned set)
 {
     struct set *sent = &stores.sets[set];
 
-    if (sent->is_sent) {
-        return;
-    }
-    sent->causes = causes_at(sent->typist) & ~(1U << set);
+    sent->causes = causes_at(sent->typist);
     sent->sending = recorder_now();
     sent->is_sent = true;
     if (has_delivered(sent->typist, set)) {
@@ -73,10 +76,10 @@ void causes_judge_delivery(unsigned process, unsigned set)
 
     if (process == delivered->typist) {
         delivered->own_earlier = stores.delivered[process];
-    } else if (!delivered->is_sent && delivered->id != SECOND_SET) { /* a real node would log no `send` */
+    } else if (!delivered->is_sent && delivered->id != SECOND_SET) {
         recorder_cite(delivered->typing);
         recorder_cite(recorder_now());
-        recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers %s, which %s has not sent as a command"),
+        recorder_violation(FAILURE_DISAGREEMENT, _("%s delivers %s, which %s has not sent in any message"),
                            name_of(process), WORDS_OF(set), name_of(delivered->typist));
     }
     check_causes(process, set, stores.delivered[process], recorder_now());

@@ -217,14 +217,14 @@ static void play_attempt(bool is_first)
 
 static bool are_votes_split(void)
 {
-    char value = '\0';
+    unsigned set = SETS_MAX; /* none so far */
 
     for (size_t i = 0; i < world.packet_count; i++) {
         if (stores_has_kind(i, "vote")) {
-            if (value != '\0' && value != world.packets[i].value) {
+            if (set != SETS_MAX && set != world.packets[i].set) {
                 return true;
             }
-            value = world.packets[i].value;
+            set = world.packets[i].set;
         }
     }
     return false;

@@ -7,9 +7,8 @@
  * that is typed during the takeover. After TAKEOVER_SECONDS, at least one survivor must accept SETs. */
 #include "lab/try/short/stores.h"
 
-#include <sys/param.h> /* MAX, MIN */
+#include <sys/param.h> /* MIN */
 
-#define SECOND        (1000 * MS)
 #define PATIENT_SHARE 8 /* one in this many runs waits all of TAKEOVER_SECONDS */
 
 static struct takeover {
@@ -25,10 +24,12 @@ void takeover_begin(void)
 
 /* ---- time ---- */
 
-void takeover_note_send(unsigned process, const char *kind)
+void takeover_note_send(unsigned process, struct text message)
 {
-    uint64_t bit = UINT64_C(1) << random_hash(text_of(kind)) % 64;
+    cJSON *fields = content_parse(message);
+    uint64_t bit = UINT64_C(1) << random_hash(text_of(content_kind(fields))) % 64;
 
+    cJSON_Delete(fields);
     takeover.has_new_kind |= (takeover.sent_kinds[process] & bit) == 0;
     takeover.sent_kinds[process] |= bit;
 }
@@ -43,35 +44,21 @@ bool takeover_allows_timer(unsigned process)
            (oldest == world.packet_count || due_us <= world.packets[oldest].sent_us + TAKEOVER_DELAY_MS * MS);
 }
 
-static void pass_time(uint64_t until_us, bool stops_at_new_kind)
+static bool has_new_kind(void)
 {
-    unsigned arrivals = 0; /* since the last timer */
-
-    takeover.has_new_kind = false;
-    while (!recorder.failed && !(stops_at_new_kind && takeover.has_new_kind)) {
-        size_t oldest = world_oldest_offered();
-        unsigned next = world_next_timer();
-
-        if (arrivals == PACKETS_MAX) {
-            world_fail_with_storm();
-        } else if (oldest < world.packet_count) {
-            arrivals++;
-            world_receive(oldest);
-        } else if (next != NO_PROCESS && world.processes[next].timer_due_us <= until_us) {
-            arrivals = 0;
-            world_run_timer(next);
-        } else {
-            mailbox->now_us = MAX(mailbox->now_us, until_us);
-            return;
-        }
-    }
+    return takeover.has_new_kind;
 }
 
 void takeover_wait(unsigned ms)
 {
-    trace_hide_repetitions(true);
-    pass_time(mailbox->now_us + MIN(ms * MS, TAKEOVER_SECONDS * SECOND), true);
-    trace_hide_repetitions(false);
+    takeover.has_new_kind = false;
+    time_pass(
+        (struct passage){.least_us = MIN(ms * MS, TAKEOVER_SECONDS * SECOND), .ends_early = has_new_kind});
+}
+
+static void pass_time(uint64_t until_us)
+{
+    time_pass((struct passage){.least_us = until_us - MIN(until_us, mailbox->now_us)});
 }
 
 /* ---- the death ---- */
@@ -86,7 +73,7 @@ static void forget_deliveries_of(unsigned dead)
 {
     unsigned ahead = 0;
 
-    stores.delivered[dead] = 0;
+    stores.delivered[dead] = (struct set_mask){};
     for (unsigned process = 0; process < world.count; process++) {
         if (deliveries_of(process) > deliveries_of(ahead)) {
             ahead = process;
@@ -119,12 +106,18 @@ bool takeover_kill(unsigned process)
 
 /* ---- the ending ---- */
 
-/* Types a SET at each node that runs. After a death, each of them may refuse, and no earlier SET is owed. */
+/* Types a SET at each node that runs. After a death, each of them may refuse, and no earlier SET is owed.
+ * In some runs, the nodes must first agree without the help of these SETs. */
 static void type_at_all(void)
 {
     if (takeover.dead != NO_PROCESS) {
         stores.first_owed = stores.set_count;
         memset(stores.accepts_sets, 0, sizeof stores.accepts_sets);
+    }
+    if (condition_holds(CONDITION_NO_LAST_SET)) {
+        stores_receive_all();
+        stores.last_progress_us = mailbox->now_us;
+        stores_await_deliveries();
     }
     for (unsigned process = 0; process < world.count; process++) {
         stores_take((struct cluster_step){DO_SET, LAST_SET - process, .to = process});
@@ -151,13 +144,13 @@ void takeover_await_leader(void)
     const bool is_patient = random_mix(world.run->seed, LAST_SET) % PATIENT_SHARE == 0;
 
     for (size_t i = 0; !is_patient && i < COUNT_OF(early_seconds); i++) {
-        pass_time(start_us + early_seconds[i] * SECOND, false);
+        pass_time(start_us + early_seconds[i] * SECOND);
         type_at_all();
         if (accepts_any_node() && stores_are_complete()) {
             return;
         }
     }
-    pass_time(start_us + TAKEOVER_SECONDS * SECOND, false);
+    pass_time(start_us + TAKEOVER_SECONDS * SECOND);
     type_at_all();
     if (!accepts_any_node()) {
         stores_await_followers();

@@ -129,6 +129,14 @@ static bool has_crashed(int status)
     return WIFSIGNALED(status) && !is_endless_loop(WTERMSIG(status)) && WTERMSIG(status) != SIGVTALRM;
 }
 
+/* A process can pass the limit between two checks of inside/heap.c, and run out of time while it does so. */
+static bool lacks_memory(unsigned process)
+{
+    const struct short_process *ended = &world.processes[process];
+
+    return mailbox->lacks_memory || (WIFSIGNALED(ended->status) && ended->memory_kib > MEMORY_MAX_KIB / 2);
+}
+
 void trace_tell_end(unsigned process, bool fails)
 {
     const char *name = name_of(process);
@@ -142,12 +150,15 @@ void trace_tell_end(unsigned process, bool fails)
         cluster_give_up(STRING_OF(_("the simulation cannot run this program%s, so there is no verdict. %.*s"),
                                   place, (int)sizeof mailbox->unsupported, mailbox->unsupported));
     }
-    if (fails && has_crashed(status) && place[0] == '\0') {
+    if (fails && has_crashed(status) && !lacks_memory(process) && place[0] == '\0') {
         TELL("", "%s", _("To find the line: make short SANITIZE=address,undefined"));
         TELL("", "%s", _("Then run the programs in build/sanitize-address-undefined/."));
     }
     if (!fails) {
         TELL(name, _("%s exits with status %d"), name, WEXITSTATUS(status));
+    } else if (lacks_memory(process)) {
+        recorder_violation(FAILURE_CRASH, _("%s runs out of memory%s; a process may use %d MiB"), name, place,
+                           MEMORY_MAX_KIB / 1024);
     } else if (WIFEXITED(status)) {
         recorder_violation(FAILURE_CRASH, _("%s exits with status %d"), name, WEXITSTATUS(status));
     } else if (is_endless_loop(WTERMSIG(status))) {
