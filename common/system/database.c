@@ -26,8 +26,8 @@ static int check_lost(const char *path, struct error *error)
 {
     if (is_empty(path) && !is_empty(PATH_OF("%s-wal", path))) {
         return error_set(error, ERROR_FILE,
-                         "%.140s is missing or empty, so this member's promises are lost: restore it, or "
-                         "delete its folder to start afresh",
+                         "%.140s is missing or empty: put it back; or set another DATA_DIR, to start without "
+                         "this folder's writes and promises",
                          path);
     }
     return 0;

@@ -54,15 +54,20 @@ static int take_owner(void *log, sqlite3_stmt *row, struct error *)
     return 0;
 }
 
-/* A file belongs to one acceptor. With the file of another, an acceptor would break its own promises. */
+/* A file belongs to one acceptor. With the file of another, an acceptor would break its own promises. But a
+ * file without a promise, a vote or a member list has no owner yet: a start with a wrong NODE_ID may have
+ * left it. */
 static int check_owner(struct acceptor_log *log, const char *folder, uint32_t id, struct error *error)
 {
     struct database *database = &log->journal.database;
-    char sql[128];
+    const char *sql = STRING_OF("INSERT INTO acceptor SELECT %" PRIu32
+                                ", 0, 0, 0 WHERE NOT EXISTS (SELECT * FROM acceptor);"
+                                "UPDATE acceptor SET id = %" PRIu32 " WHERE id <> %" PRIu32
+                                " AND round = 0 AND forgotten = 0"
+                                " AND NOT EXISTS (SELECT * FROM accepted)"
+                                " AND NOT EXISTS (SELECT * FROM membership WHERE standing >= %d)",
+                                id, id, id, STANDING_NAMED);
 
-    snprintf(sql, sizeof sql,
-             "INSERT INTO acceptor SELECT %" PRIu32 ", 0, 0, 0 WHERE NOT EXISTS (SELECT * FROM acceptor)",
-             id);
     if ((id != ACCEPTOR_ANY && database_run(database, sql, N_("initialising"), error) != 0) ||
         database_each(database, "SELECT id FROM acceptor", take_owner, log, error) != 0) {
         return error->code;

@@ -24,11 +24,12 @@ static const char *const causes[] = {
     N_("no answer from %s"),
     N_("the disk of %s is full"),
     N_("other acceptors have data, but the disk of %s is new: see paxos members"),
-    N_("%s has the member list %s, but ACCEPTORS names %s: see paxos members, or delete all members' data"),
-    N_("the learners cannot catch up: start a learner or store that has the data, or delete the "
-       "data of all members to start afresh"),
-    N_("the acceptors have no data, but other members know of decisions: restore the acceptors' "
-       "folders, or delete all members' data"),
+    N_("%s has the member list %s, but ACCEPTORS names %s: correct ACCEPTORS or DATA_DIR, or see paxos "
+       "members; or give up all writes: stop all members, and start them with new folders"),
+    N_("the learners cannot catch up: start a learner or store that has the data; or give up all writes: "
+       "stop all members, and start them with new folders"),
+    N_("the acceptors have no data, but other members know of decisions: restart the acceptors with their "
+       "newest folders; or give up all writes: stop all members, and start them with new folders"),
     N_("a learner has applied another value in this instance, so the command may have no effect: does an "
        "acceptor run on an old copy of its folder?"),
     N_("%s leads: see Location"),

@@ -6,6 +6,10 @@
  * without ids, adopts the majority's id. It then keeps asking, less often, because the acceptors may start
  * afresh while it runs.
  *
+ * Guarantees: no new cluster starts at an acceptor that a learner or store with data has asked for its id,
+ * until that member asks again without data, or the acceptor restarts. Such a question changes no acceptor's
+ * disk.
+ *
  * A running member may also be named in another cluster's lists. So requests between members carry the id in
  * a header, and the receiver refuses a different one. It serves requests without that header. */
 #ifndef ORDEM_PAXOS_CLUSTER_ID_H
@@ -48,6 +52,7 @@ struct cluster_id {
     uv_timer_t timer;
     struct cluster_witness witnesses[PAXOS_MEMBERS_MAX];
     unsigned witness_count;
+    uint32_t waiting_learners, waiting_stores; /* at an acceptor: the sets that have asked with data */
 };
 
 /* Reads the stored id, and begins to ask the acceptors if ACCEPTORS is set. Call it after the role has read
@@ -66,6 +71,11 @@ bool cluster_id_differs(const struct cluster_id *cluster, struct text headers);
 /* True if the request could copy data between a replica that has an id, and one that does not know its own
  * yet. The latter sends 0 as its id. */
 bool cluster_id_may_differ(const struct paxos_process *process, struct text headers);
+
+/* An acceptor without a member list passes each request for that list to the first function. The second is
+ * then true if a replica with data has asked for the id of its cluster. */
+void cluster_id_note_question(struct cluster_id *cluster, struct text body);
+bool cluster_id_is_awaited(const struct cluster_id *cluster);
 
 /* Reads the id of the acceptor in `folder`, which has this list: 0 if the list is empty. ERROR_FILE. */
 int cluster_id_of_acceptor(const char *folder, const struct membership *members, uint64_t *id,

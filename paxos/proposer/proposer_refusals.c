@@ -41,10 +41,11 @@ static void explain_other_members(struct proposer_process *proposer, struct erro
     if (other != nullptr) {
         write_list(&ours, identities, proposer->rule.options.acceptors);
         write_list(&theirs, other->members.identities, other->members.count);
-        error_set(error, ERROR_CONFIG,
-                  "acceptor-%u has the member list %s, but ACCEPTORS names %s: see paxos members, or delete "
-                  "all members' data",
-                  other->from, buffer_string(&theirs), buffer_string(&ours));
+        error_set(
+            error, ERROR_CONFIG,
+            "acceptor-%u has the member list %s, but ACCEPTORS names %s: correct ACCEPTORS or DATA_DIR, or "
+            "see paxos members; or give up all writes: stop all members, and start them with new folders",
+            other->from, buffer_string(&theirs), buffer_string(&ours));
     }
     buffer_free(&ours);
     buffer_free(&theirs);
@@ -118,14 +119,15 @@ static void explain_obstacle(struct proposer_process *proposer, struct error *er
         error_set(error, ERROR_FULL, "the disk of acceptor-%u is full", lowest);
     } else if (obstacle_is_stranded(proposer)) {
         error_set(error, ERROR_CONFIG,
-                  "the learners cannot catch up: start a learner or store that has the data, or delete the "
-                  "data of all members to start afresh");
+                  "the learners cannot catch up: start a learner or store that has the data; or give up all "
+                  "writes: stop all members, and start them with new folders");
     } else if (proposer->rule.obstacle == OBSTACLE_OTHERS) {
         explain_other_members(proposer, error);
     } else if (proposer->rule.obstacle == OBSTACLE_LOST) {
-        error_set(error, ERROR_CONFIG,
-                  "the acceptors have no data, but other members know of decisions: restore the acceptors' "
-                  "folders, or delete all members' data");
+        error_set(
+            error, ERROR_CONFIG,
+            "the acceptors have no data, but other members know of decisions: restart the acceptors with "
+            "their newest folders; or give up all writes: stop all members, and start them with new folders");
     } else if (proposer->rule.obstacle == OBSTACLE_SILENT || proposer->rule.obstacle == OBSTACLE_EMPTY) {
         explain_acceptors(proposer, error);
     }

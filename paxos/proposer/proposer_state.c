@@ -193,7 +193,7 @@ static int read_round(struct proposer_process *proposer, struct error *error)
     if (proposer->disk.checkpoint.number > 0) {
         return error_set(error, ERROR_FILE,
                          "%s is missing although checkpoints exist, so this proposer might reuse a round: "
-                         "restore the file, or delete its folder",
+                         "restore the file, or set another DATA_DIR",
                          proposer->disk.state_path);
     }
     return proposer_state_save(proposer, 0, error); /* so that a loss of the file can be detected */

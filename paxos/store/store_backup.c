@@ -25,9 +25,10 @@ int store_backup_open(struct store_backup *backup, struct paxos_process *process
     backup->disk.on_failed = on_failed;
     if (learner_disk_open(&backup->disk, PATH_OF("%s/backup", process->folder), &backup->snapshot, &cause) !=
         0) {
-        error_set(error, ERROR_FILE,
-                  "cannot open the backup in DATA_DIR/backup (if you remove that folder, the store fetches a "
-                  "new backup from a learner)");
+        error_set(
+            error, ERROR_FILE,
+            "cannot open the backup in DATA_DIR/backup (if you move that folder away, the store fetches a "
+            "new backup from a learner)");
         error_because_of(error, &cause);
         return ERROR_FILE;
     }

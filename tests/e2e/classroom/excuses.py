@@ -102,7 +102,10 @@ FOREIGN_LEADER = Excuse(
     RECOVERY, "with the folder of another group | It exits", "another group.*another DATA_DIR", every, itself
 )
 FOREIGN_MEMBER = Excuse(
-    PAXOS_FAILURES, "A member starts with another cluster's data", "another cluster.*afresh", stale=itself
+    PAXOS_FAILURES,
+    "A member starts with another cluster's data",
+    "another cluster: correct DATA_DIR",
+    stale=itself,
 )
 FOREIGN_SERVER = Excuse(CHAT, "| A server has another chat's data. |", "another chat.*afresh", stale=itself)
 FOREIGN_VOLUME = Excuse(CHAT, "waits for that volume", "another volume", stale=itself)

@@ -47,7 +47,7 @@ def copy_folder(member, source):
 def expect_refusal(member):
     assert member.process.wait(LIMIT) == 1, member.name
     message = member.events("stop")[-1]["message"]
-    assert message.startswith(f"{member.folder} holds the data of another cluster: to start afresh"), message
+    assert message.startswith(f"{member.folder} holds the data of another cluster: correct DATA_DIR"), message
 
 
 def test_members_with_the_data_of_another_cluster_exit_and_spread_none_of_it():
@@ -145,8 +145,51 @@ def test_no_new_cluster_starts_beside_a_running_learner_of_the_old_one():
         cluster.start(acceptor)
         wait_until(lambda: acceptor.post("/members", {"proposerId": 1})[1]["applied"], "a checkpoint")
         cluster.start(proposer)
-        wait_until(lambda: "or delete all members' data" in proposer.screen(), "the remedy")
+        wait_until(lambda: "or give up all writes" in proposer.screen(), "the remedy")
         assert ballot_of(proposer) is None
+
+
+def start_afresh_beside(cluster, kept):
+    """Moves the folders of all other members away, and starts all. Returns when the proposer has refused."""
+    stop(cluster)
+    for member in cluster.all():
+        if member is not kept:
+            shutil.move(member.folder, member.folder + "-away")
+    cluster.start(*cluster.acceptors, *cluster.learners, *cluster.stores)
+    for acceptor in cluster.acceptors:
+        wait_until(lambda: acceptor.post("/members", {"proposerId": 1})[1]["applied"], "a sign of the data")
+    proposer = cluster.start().proposers[0]
+    wait_until(
+        lambda: "the acceptors with their newest folders; or give up" in proposer.screen(), "the advice"
+    )
+    assert ballot_of(proposer) is None and kept.is_up()
+
+
+def test_no_new_cluster_starts_beside_a_learner_or_store_that_starts_with_data():
+    for role in "learner", "store":
+        with used_cluster("kept", 1) as cluster:
+            start_afresh_beside(cluster, cluster.members[role][1])
+            for acceptor in cluster.acceptors:
+                acceptor.stop()
+                shutil.rmtree(acceptor.folder)
+                shutil.move(acceptor.folder + "-away", acceptor.folder)
+            assert cluster.start().read("x")["value"] == "kept"
+
+
+def test_a_new_cluster_starts_once_that_learner_has_a_new_folder():
+    with used_cluster("old", 1) as cluster:
+        learner = cluster.learners[0]
+        start_afresh_beside(cluster, learner)
+        learner.stop()
+        learner.start(DATA_DIR=learner.folder + "-new")
+        cluster.write("y", "new")
+        assert cluster.propose({"operation": "PRINT"})[1]["snapshot"] == {"y": "new"}
+
+
+def test_a_start_with_a_wrong_node_id_does_not_claim_an_acceptors_new_folder():
+    with Cluster(proposers=1, learners=1) as cluster:
+        cluster.acceptors[2].start(NODE_ID="1").wait_healthy().stop()
+        cluster.start().write("x", 1)
 
 
 def test_a_restarted_minority_answers_only_stale_reads():
