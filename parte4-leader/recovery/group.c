@@ -86,10 +86,12 @@ static void on_turned_away(struct node *node, const struct recovery_note *note)
         catch_up_ask(node); /* the peers have ignored the first request */
         return;
     }
-    error_set(&error, ERROR_CONFIG,
-              "%.80s has the log of another group than %.*s, and both have updates. To continue with this "
-              "log, first stop that node and its peers. To continue with their store, set another DATA_DIR",
-              node->log.folder, (int)note->node.length, note->node.bytes);
+    error_set(
+        &error, ERROR_CONFIG,
+        "%.70s has the log of another group than %.*s, and one must give up its writes. To keep this log, "
+        "stop that node and its peers. To continue with their store, stop the followers of this log, and set "
+        "another DATA_DIR",
+        node->log.folder, (int)note->node.length, note->node.bytes);
     shell_die(&node->replica.shell, &error);
 }
 

@@ -108,6 +108,27 @@ def test_an_empty_leader_that_has_accepted_writes_exits_and_keeps_its_folder():
             assert store.wait_until_equal([leader, follower]) == OURS | {"c": 1}
 
 
+def test_the_advice_leads_to_the_other_store_if_the_followers_are_in_two_groups():
+    with Store("parte4", shared_broker()) as store:
+        leader, late = start_group(store)
+        leader.stop()
+        late.pause()
+        stranger, follower = store.start("stranger", "leader"), store.start("follower2", "follower")
+        stranger.set("x", 1)
+        store.wait_until_equal([stranger, follower])
+        late.resume()
+        assert_is_turned_away(stranger, folder_of(stranger))
+        advice = "To continue with their store, stop the followers of this log, and set another DATA_DIR"
+        assert stranger.events("stop")[-1]["message"].endswith(advice)
+
+        follower.stop()
+        stranger.settings["DATA_DIR"] = str(Path(store.folder, "another"))
+        stranger.restart()
+        follower.restart()
+        assert store.wait_until_equal([stranger, follower, late]) == OURS
+        assert stranger.set("c", 1)["seq"] == 3
+
+
 def test_an_old_copy_that_is_started_twice_fetches_the_later_updates():
     with Store("parte4", shared_broker()) as store:
         leader, follower = start_group(store)
