@@ -1,13 +1,19 @@
 #!/usr/bin/python3
-"""Each kind of member that has a folder, after an ordinary slip: its folder is lost, it is an old copy, or
-one setting of the recipe is missing. No acknowledged write vanishes, and a member that cannot go on names the
-cause.
+"""Each kind of member that has a folder, after an ordinary slip: its folder is lost, it is an old copy or another
+group's, or one setting of the recipe is missing. No acknowledged write vanishes, and a member that cannot go on
+names the cause. Two rules hold for such a refusal:
+
+1. It changes nothing that a later start depends on, so the right start still works.
+2. Its advice, followed as it stands, leads to a working group that has every acknowledged write.
+
+Parte 3 has no folders: test_parte3_start.py follows its advice.
 
 To add a system, write a class with the methods of `Group`, and add its rows to SLIPS.
 """
 
 import contextlib
 import shutil
+import subprocess
 import sys
 import uuid
 from dataclasses import dataclass
@@ -18,13 +24,14 @@ from typing import Callable, Protocol
 from chat import Chat
 from chat_process import Process
 from chat_volume import SharedChat
-from ordem import wait_until
+from ordem import LIMIT, program, wait_until
 from paxos import Cluster
 from rabbitmq import shared_broker
 from replica_group import Store
 from tap import main
 
-LOST, OLD = "a lost folder", "an old copy"  # any other slip is the name of a missing setting
+# Any other slip is the name of a missing setting.
+LOST, OLD, FOREIGN = "a lost folder", "an old copy", "another group's folder"
 
 
 class Group(Protocol):
@@ -91,6 +98,7 @@ class Paxos:
         self.cluster = stack.enter_context(Cluster(**sizes, USE_CLUSTER_STORE=str(role == "store").lower()))
         self.peer, self.member = self.cluster.start().members[role][:2]
         self.folder = Path(self.member.folder)
+        wait_until(lambda: self.member.status().get("cluster"), self.screens)
 
     def start(self, **settings: str) -> None:
         member = self.member.start(**settings)
@@ -220,11 +228,32 @@ class ChatReference(ChatServer):
         return self.keys()
 
 
+def set_another_data_dir(group: Group) -> None:
+    group.start(DATA_DIR=str(group.folder.with_name("another")))
+
+
+def replace_the_acceptor(group: Paxos) -> None:
+    for member in group.cluster.all():
+        member.stop()
+    others = [acceptor.folder for acceptor in group.cluster.acceptors if acceptor is not group.member]
+    group.member.folder = str(group.folder.with_name("another"))
+    folders = [acceptor.folder for acceptor in group.cluster.acceptors]
+    command = [program("paxos"), "members", "--from", ",".join(others), "--to", ",".join(folders)]
+    subprocess.run(command, check=True, capture_output=True, timeout=LIMIT)
+    group.cluster.start()
+
+
+# The words of each advice that does more than to undo the slip, and what a user then does.
+NEW_FOLDER, NEW_ACCEPTOR = "set another DATA_DIR", "replace this acceptor with paxos members"
+ADVICE = {NEW_FOLDER: set_another_data_dir, NEW_ACCEPTOR: replace_the_acceptor}
+
+
 @dataclass(frozen=True)
 class Slip:
     member: str
     slip: str
     cause: str = ""  # the words of the refusal or the error; without them, the member must recover
+    advice: str = ""  # a key of ADVICE, if the refusal has such words
 
 
 MEMBERS: dict[str, Callable[[contextlib.ExitStack], Group]] = {
@@ -238,13 +267,17 @@ MEMBERS: dict[str, Callable[[contextlib.ExitStack], Group]] = {
 SLIPS = [
     Slip("parte4 leader", LOST),
     Slip("parte4 leader", OLD),
+    Slip("parte4 leader", FOREIGN, "the log of another group", NEW_FOLDER),
     Slip("parte4 leader", "DATA_DIR"),
     Slip("parte4 leader", "NODE_ID"),
-    Slip("paxos acceptor", LOST, "does not vote"),
+    Slip("paxos acceptor", LOST, "does not vote", NEW_ACCEPTOR),
     Slip("paxos acceptor", OLD),  # a majority still has each write; test_paxos_outcomes.c has the other case
+    Slip("paxos acceptor", FOREIGN, "the data of another cluster", NEW_ACCEPTOR),
     Slip("paxos acceptor", "DATA_DIR", "does not vote"),
+    Slip("paxos acceptor", "NODE_ID", "belongs to acceptor 2"),
     Slip("paxos learner", LOST),
     Slip("paxos learner", OLD),
+    Slip("paxos learner", FOREIGN, "the data of another cluster", NEW_FOLDER),
     Slip("paxos learner", "DATA_DIR"),
     Slip("paxos learner", "ACCEPTORS", "ACCEPTORS is not set"),
     Slip("paxos proposer", LOST),
@@ -253,6 +286,7 @@ SLIPS = [
     Slip("paxos proposer", "LEARNERS", "LEARNERS is not set"),
     Slip("paxos store", LOST),
     Slip("paxos store", OLD),
+    Slip("paxos store", FOREIGN, "the data of another cluster", NEW_FOLDER),
     Slip("paxos store", "DATA_DIR"),
     Slip("paxos store", "LEARNERS"),
     Slip("chat server", LOST),  # test_parte5_slips.py also leaves a post at only one other server
@@ -270,14 +304,70 @@ SLIPS = [
 ]
 
 
-def make_slip(group: Group, slip: str, old_copy: Path) -> dict[str, str]:
-    """Returns the settings of the member's next start."""
-    if slip not in (LOST, OLD):
-        return {slip: ""}
-    shutil.rmtree(group.folder)
-    if slip == OLD:
-        shutil.move(old_copy, group.folder)
-    return {}
+def copy_foreign_folder(member: str, target: Path) -> None:
+    with contextlib.ExitStack() as stack:
+        other = MEMBERS[member](stack)
+        other.write("foreign")
+        expect_at_member(other, {"foreign"})
+        other.stop()
+        shutil.copytree(other.folder, target)
+
+
+def start_with_slip(group: Group, row: Slip) -> None:
+    """The member's own folder waits beside it, as does the wrong one that the slip needs."""
+    is_setting = row.slip not in (LOST, OLD, FOREIGN)
+    settings = {row.slip: ""} if is_setting else {}
+    if not is_setting:
+        group.folder.rename(group.folder.with_name("own"))
+    if row.slip in (OLD, FOREIGN):
+        shutil.copytree(group.folder.with_name(row.slip), group.folder)
+
+    with group.peer_away():
+        for _ in range(2):  # each start may raise an epoch or a ballot
+            group.start(**settings)
+            group.stop()
+        group.start(**settings)
+
+
+def start_without_slip(group: Group) -> None:
+    own = group.folder.with_name("own")
+    if own.exists():
+        shutil.rmtree(group.folder)
+        own.rename(group.folder)
+    with group.peer_away():
+        group.start()
+
+
+def expect_at_member(group: Group, keys: set[str]) -> None:
+    wait_until(lambda: group.keys_at_member() == keys, group.screens)
+
+
+def expect_refusal(group: Group, row: Slip) -> None:
+    earlier = group.screens()
+    start_with_slip(group, row)
+    for words in filter(None, (row.cause, row.advice)):
+        wait_until(
+            lambda: group.screens().count(words) > earlier.count(words),
+            lambda: f"{words} in {group.screens()}",
+        )
+
+
+def check_refusal(group: Group, row: Slip, keys: set[str]) -> None:
+    expect_refusal(group, row)
+    if not isinstance(group, Parte4):  # no follower takes over by itself
+        group.write("meanwhile")
+        keys.add("meanwhile")
+        assert group.keys() == keys
+    group.stop()
+    start_without_slip(group)
+    expect_at_member(group, keys)
+
+    if row.advice:
+        group.stop()
+        expect_refusal(group, row)
+        group.stop()
+        ADVICE[row.advice](group)
+        expect_at_member(group, keys)
 
 
 def check(row: Slip) -> None:
@@ -285,24 +375,21 @@ def check(row: Slip) -> None:
         group = MEMBERS[row.member](stack)
         group.write("first")
         group.stop()
-        old_copy = shutil.copytree(group.folder, group.folder.with_name("old-copy"))
+        shutil.copytree(group.folder, group.folder.with_name(OLD))
+        if row.slip == FOREIGN:
+            copy_foreign_folder(row.member, group.folder.with_name(FOREIGN))
         group.start()
         group.write("second")
         group.stop()
-        settings = make_slip(group, row.slip, old_copy)
-
-        with group.peer_away():
-            for _ in range(2):  # each start may raise an epoch or a ballot
-                group.start(**settings)
-                group.stop()
-            group.start(**settings)
+        keys = {"first", "second"}
 
         if row.cause:
-            wait_until(lambda: row.cause in group.screens(), lambda: f"the cause in {group.screens()}")
+            check_refusal(group, row, keys)
         else:
-            wait_until(lambda: group.keys_at_member() == {"first", "second"}, group.screens)
+            start_with_slip(group, row)
+            expect_at_member(group, keys)
         group.write("third")
-        assert group.keys() == {"first", "second", "third"}
+        assert group.keys() == keys | {"third"}
 
 
 def check_all(system: str) -> None:
