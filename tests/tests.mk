@@ -98,7 +98,7 @@ $(OUT)/libpaxos.a: $(call objects,$(paxos_sources)) tests/tests.mk
 	$(archive)
 
 $(filter $(OUT)/tests/unit/parte3-sequencer/%,$(unit_tests)): \
-	$(call objects,$(patsubst %,parte3-sequencer/%.c,sequencer $(addprefix recovery/,sequencer_recovery history checkpoint)))
+	$(call objects,$(patsubst %,parte3-sequencer/%.c,sequencer $(addprefix recovery/,sequencer_recovery history checkpoint numbering)))
 
 $(test_programs): $(lab_library) $(net_library) $(core_library)
 $(test_programs): $(OUT)/%: $(OUT)/obj/%.o

@@ -38,6 +38,7 @@ static void mark_sequencer_alive(struct node *node)
         log_say(&node->replica.shell.log, LOG_INFO, "connect", "the sequencer answers");
     }
     node->silent_ms = 0;
+    node->is_called = false;
 }
 
 static void watch_sequencer(struct node *node)
@@ -48,6 +49,11 @@ static void watch_sequencer(struct node *node)
             log_say(&node->replica.shell.log, LOG_WARNING, "connect", "%s", NO_SEQUENCER);
         }
     }
+}
+
+bool catch_up_sequencer_waits(const struct node *node)
+{
+    return node->is_called && !sequencer_is_down(node) && node->replica.links.consumer.connected;
 }
 
 const char *catch_up_warning(const struct node *node)
@@ -100,11 +106,11 @@ bool catch_up_lacks_commands(const struct node *node, struct error *why)
     int64_t skipped = node->replica.links.recovery.store.skipped;
 
     if (skipped > 0) {
-        error_set(
-            why, ERROR_NETWORK,
-            "this replica has lost %lld of the commands, so it may lack keys: write the key again, or "
-            "start afresh: stop all processes and restart `lab broker`, or run `docker compose down -v`",
-            (long long)skipped);
+        error_set(why, ERROR_NETWORK,
+                  "this replica has lost %lld of the commands, so it may lack keys: write the key again, or "
+                  "give up all keys and start afresh: stop all processes and restart `lab broker`, or run "
+                  "`docker compose down -v`",
+                  (long long)skipped);
         return true;
     }
     if (is_stuck(node)) {
@@ -273,6 +279,19 @@ static void on_leader(struct node *node, const struct recovery_note *note)
     }
 }
 
+/* The sequencer has no history. Its note has the highest number that a node has reported so far. */
+static void on_call(struct node *node, const struct recovery_note *note)
+{
+    struct recovery *recovery = &node->replica.links.recovery;
+
+    mark_sequencer_alive(node);
+    node->is_called = true;
+    if (recovery_may_share_group(recovery, note->group)) {
+        order_hear(&node->order, note->seq);
+    }
+    recovery_report(recovery, note, MESSAGE_NO_EPOCH, last_seq(node));
+}
+
 void catch_up_receive(struct node *node, const struct recovery_note *note)
 {
     switch (note->type) {
@@ -284,6 +303,9 @@ void catch_up_receive(struct node *node, const struct recovery_note *note)
         break;
     case NOTE_LEADER:
         on_leader(node, note);
+        break;
+    case NOTE_CALL:
+        on_call(node, note);
         break;
     default: /* not used by the nodes of this part */
         break;

@@ -75,7 +75,10 @@ bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_c
         checkpoint_skip_to(&recovery->checkpoint, &recovery->history, recovery->history.last_seq);
     }
     recovery->known_seq = recovery->rule->next_seq - 1;
-    recovery->found_nothing = recovery->known_seq == 0 || recovery->awaits_nodes;
+    recovery->found_nothing =
+        recovery->history.last_seq == 0 && (recovery->known_seq == 0 || recovery->awaits_nodes);
+    recovery->awaits_nodes = recovery->found_nothing;
+    recovery->reported = 0;
     recovery->connected_at_ms = now_ms;
     return another_sequencer_ran;
 }
@@ -83,8 +86,50 @@ bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_c
 /* ---- a broker that has lost the history ---- */
 
 /* An empty history means a new group, or a broker that has lost its data. Only the nodes know which, and they
- * would discard reused numbers. So their notes and their commands say how far they are. If one is ahead, the
- * commands wait until the other nodes have had time to connect, because those may be further ahead. */
+ * would discard reused numbers. So their notes and their commands say how far they are.
+ *
+ * Guarantees: the sequencer numbers nothing until all members have reported, or have had time to connect. It
+ * then continues after the highest number that it has heard. */
+
+void sequencer_recovery_expect(struct sequencer_recovery *recovery, struct text members)
+{
+    recovery->members = members;
+}
+
+/* No report counts for a member beyond CONFIG_MEMBERS_MAX. */
+static uint64_t member_bit(size_t position)
+{
+    return position < CONFIG_MEMBERS_MAX ? UINT64_C(1) << position : 0;
+}
+
+void sequencer_recovery_count_report(struct sequencer_recovery *recovery, struct text node)
+{
+    struct text rest = recovery->members;
+
+    for (size_t position = 0; rest.length > 0; position++) {
+        if (text_equal(text_take(&rest, ','), node)) {
+            recovery->reported |= member_bit(position);
+        }
+    }
+}
+
+size_t sequencer_recovery_list_absent(const struct sequencer_recovery *recovery, struct buffer *names)
+{
+    struct text rest = recovery->members;
+    size_t count = 0;
+
+    for (size_t position = 0; rest.length > 0; position++) {
+        struct text name = text_take(&rest, ',');
+        if ((recovery->reported & member_bit(position)) != 0) {
+            continue;
+        }
+        if (names != NULL) {
+            buffer_add_format(names, "%s%.*s", count > 0 ? ", " : "", (int)name.length, name.bytes);
+        }
+        count++;
+    }
+    return count;
+}
 
 bool sequencer_recovery_hear(struct sequencer_recovery *recovery, int64_t seq)
 {
@@ -103,9 +148,18 @@ bool sequencer_recovery_believes(const struct sequencer_recovery *recovery, int6
     return recovery->history.last_seq == 0 && seq <= AFTER_MAX;
 }
 
+/* A node that holds commands back may have to exit, so the sequencer also waits for a copy of the store. */
+static bool has_heard_all(const struct sequencer_recovery *recovery)
+{
+    return recovery->members.length > 0 && sequencer_recovery_list_absent(recovery, NULL) == 0 &&
+           recovery->checkpoint.summary.skipped == 0;
+}
+
 bool sequencer_recovery_tick(struct sequencer_recovery *recovery, uint64_t now_ms)
 {
-    if (!recovery->awaits_nodes || now_ms < recovery->connected_at_ms + RECONNECT_MS) {
+    bool is_overdue = now_ms >= recovery->connected_at_ms + RECONNECT_MS;
+
+    if (!recovery->awaits_nodes || !(is_overdue || has_heard_all(recovery))) {
         return false;
     }
     recovery->awaits_nodes = false;

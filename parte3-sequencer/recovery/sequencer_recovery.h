@@ -14,15 +14,17 @@ struct last_ask {
     int64_t seq;
 };
 
-/* The caller reads `checkpoint` and `awaits_nodes`, and changes no field. */
+/* The caller reads `checkpoint`, `awaits_nodes` and `members`, and changes no field. */
 struct sequencer_recovery {
     struct sequencer *rule; /* not owned */
     struct history history;
     struct checkpoint checkpoint;
     int64_t known_seq; /* the last number that this sequencer gave, or found when it connected */
 
-    bool found_nothing; /* the history was empty at the last connect */
-    bool awaits_nodes;  /* the history is lost, and more nodes may report their numbers: commands must wait */
+    bool found_nothing;  /* the history was empty at the last connect */
+    bool awaits_nodes;   /* more nodes may report their numbers: commands must wait */
+    struct text members; /* the names in MEMBERS, separated by commas; not owned */
+    uint64_t reported;   /* since the last connect; a bit for each position in `members` */
     uint64_t connected_at_ms;
     uint64_t repair_at_ms; /* the earliest time for the next request for a node's store */
 
@@ -53,10 +55,19 @@ bool sequencer_recovery_connected(struct sequencer_recovery *recovery, bool is_c
 /* A node has applied the commands up to `seq`. Returns true if that shows that the history is lost. */
 bool sequencer_recovery_hear(struct sequencer_recovery *recovery, int64_t seq);
 
+/* Names the nodes whose reports end the wait. Without this call, the wait always takes its full time. */
+void sequencer_recovery_expect(struct sequencer_recovery *recovery, struct text members);
+
+/* This process has said how far it is. */
+void sequencer_recovery_count_report(struct sequencer_recovery *recovery, struct text node);
+
+/* Appends the names of the members that have not reported, unless `names` is NULL. Returns their number. */
+size_t sequencer_recovery_list_absent(const struct sequencer_recovery *recovery, struct buffer *names);
+
 /* True if the caller may pass the last number that a command carries to sequencer_recovery_hear. */
 bool sequencer_recovery_believes(const struct sequencer_recovery *recovery, int64_t seq);
 
-/* Called periodically while connected. Returns true when the commands that waited may get their numbers. */
+/* Called periodically while connected, and after each note. Returns true when the wait for the nodes ends. */
 bool sequencer_recovery_tick(struct sequencer_recovery *recovery, uint64_t now_ms);
 
 /* Returns true if it is time to ask the nodes for a store that is better than `*to_beat`. */

@@ -222,6 +222,7 @@ void catch_up_receive(struct node *node, const struct recovery_note *note)
         leader_await_answers(node);
         break;
     case NOTE_STRANGER: /* this node has joined the sender's group */
+    case NOTE_CALL:     /* only in Parte 3 */
         break;
     }
 }

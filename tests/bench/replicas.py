@@ -51,6 +51,7 @@ class Member(Process):
         self.port = lab.reserve_port()
         settings = {
             "NODE_ID": name,
+            "MEMBERS": ",".join(f"node{i + 1}" for i in range(NODES)) if role == "sequencer" else "",
             "AMQP_URL": broker.url,
             "QUEUE_SUFFIX": suffix,
             "RPC_PORT": str(self.port),

@@ -61,12 +61,13 @@ static bool ask(struct order *order, const char *name, struct actions *out)
     return installed;
 }
 
-/* The longest message that a rule may send. Parte 3 needs room for two fields that the node adds: "group",
- * and "after", which the sequencer replaces by "seq". */
+/* The longest message that a rule may send. Parte 3 needs room for the fields that the node adds: "group",
+ * "takeovers", and "after", which the sequencer replaces by "seq". */
 static size_t message_max(void)
 {
     if (PART_HAS(SEQUENCER)) {
-        return MESSAGE_STREAM_MAX - strlen(",\"after\":9223372036854775807,\"group\":9223372036854775807");
+        return MESSAGE_STREAM_MAX - MESSAGE_TAKEOVERS_MAX -
+               strlen(",\"after\":9223372036854775807,\"group\":9223372036854775807,\"takeovers\":\"\"");
     }
     return PART_HAS(DATAGRAMS) ? MESSAGE_DATAGRAM_MAX : MESSAGE_STREAM_MAX;
 }

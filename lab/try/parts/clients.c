@@ -22,7 +22,7 @@ struct grpc_call {
 };
 
 static struct sim_clients {
-    struct grpc_call calls[TRY_COMMANDS_MAX + SIM_NODES];
+    struct grpc_call calls[TRY_COMMANDS_MAX + SIM_CHECK_COMMANDS];
     unsigned failed; /* calls that wait to be repeated */
 } clients;
 
@@ -175,6 +175,14 @@ static const char *store_of(struct sim_process *node)
     buffer_clear(&snapshot);
     kv_store_snapshot(&container_of(node->open.server, struct replica, service.server)->store, &snapshot);
     return memcpy(sim_allocate(snapshot.length + 1), snapshot.bytes, snapshot.length);
+}
+
+int64_t clients_see_group(const struct sim_process *node)
+{
+    if (node->open.server == nullptr) {
+        return 0;
+    }
+    return container_of(node->open.server, struct replica, service.server)->links.recovery.group;
 }
 
 static void call_set_with(void *call)

@@ -238,17 +238,6 @@ static uint32_t bit_of_value(struct text line)
     return 1U << ((unsigned char)found[strlen(field)] % 32);
 }
 
-/* Returns the node that has turned a leader away, according to that leader's last line; or nullptr. */
-static struct sim_process *find_stranger(struct text line)
-{
-    for (struct sim_process *node = sim.processes; node < sim.processes + sim.count; node++) {
-        if (text_contains(line, text_of(STRING_OF("the log of another group than %s,", node->name)))) {
-            return node;
-        }
-    }
-    return nullptr;
-}
-
 static void take_line(struct log_watcher *watcher, enum log_level level, const char *event, struct text line)
 {
     struct sim_process *process = sim.current;
@@ -268,9 +257,9 @@ static void take_line(struct log_watcher *watcher, enum log_level level, const c
             sim.trial->result.problem =
                 N_("a node applies an update of an old epoch to the state of a newer one");
         }
-    } else if (strcmp(event, "stop") == 0) {
-        process->turned_away_by = find_stranger(line);
-        sim.has_logged_loss |= process->turned_away_by != nullptr; /* one of the two stores must give way */
+    } else if (strcmp(event, "stop") == 0 && text_contains(line, text_of("the log of another group"))) {
+        process->refused_group = clients_see_group(process);
+        sim.has_logged_loss = true; /* one of the two stores must give way */
     } else if (strcmp(event, "hold") == 0) {
         process->holds = true;
     } else if (strcmp(event, "recover") == 0 && level >= LOG_WARNING) {

@@ -18,6 +18,7 @@
 /* Healing also ends after this time without a delivery. It is longer than a leader waits for a state. */
 #define STUCK_MS     15000
 #define LONG_WAIT_MS 36000 /* longer than a node of Parte 3 waits for a missing command */
+#define REPORTS_MS   6000  /* a sequencer without a history waits so long for the nodes */
 #define RECOVERY_MS  12000 /* longer than any other wait of a process */
 #define UNSENT_MS    (JUDGE_UNSENT_WAIT_MS + ROUND_MS) /* for a rule that sends its writes on a slow timer */
 
@@ -126,21 +127,21 @@ static void wipe_disk(struct sim_process *process, bool restores_old_copy)
     scheduler.wiped_disk = true;
 }
 
-/* The user of a leader that was turned away first gives it an empty folder. That does not help if the other
- * nodes are in two groups, so the next time the user starts the named node afresh. */
+/* The user of a leader that was turned away stops the followers of its log, and gives it an empty folder. */
 static void follow_advice(struct sim_process *leader)
 {
-    struct sim_process *loser = leader->has_changed_folder ? leader->turned_away_by : leader;
-
-    kill_process(loser);
-    wipe_disk(loser, false);
-    leader->turned_away_by = nullptr;
-    leader->has_changed_folder = true;
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        if (clients_see_group(node) == leader->refused_group) {
+            kill_process(node);
+        }
+    }
+    wipe_disk(leader, false);
+    leader->refused_group = 0;
 }
 
 static void start_process(struct sim_process *process)
 {
-    if (process->turned_away_by != nullptr) {
+    if (process->refused_group != 0) {
         follow_advice(process);
     }
     if (process->started) {
@@ -264,6 +265,13 @@ static void wait_without_repairs(unsigned ms)
     }
 }
 
+/* Ends the wait of a sequencer without a history, although a node has not reported. */
+static void outwait_absent_nodes(void)
+{
+    pass_time(REPORTS_MS);
+    settle(false);
+}
+
 /* ---- the phases of a run ---- */
 
 static const char *role_of(unsigned process, unsigned leaders)
@@ -284,6 +292,16 @@ static bool starts_late(unsigned process, enum try_faults faults)
         return true;
     }
     return sim_has(HAS_NUMBERS) && faults >= TRY_CRASHES && random_below(&scheduler.random, 4) == 0;
+}
+
+static bool all_nodes_run(void)
+{
+    for (struct sim_process *node = sim.processes; node < sim.processes + SIM_NODES; node++) {
+        if (!sim_runs(node)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void begin(struct try_trial *trial)
@@ -321,6 +339,9 @@ static void begin(struct try_trial *trial)
     settle(true);
     if (sim_has(HAS_LEADER)) {
         wait_without_repairs(3 * RUNTIME_TICK_MS); /* the leader listens before it leads */
+    }
+    if (sim_has(HAS_SEQUENCER) && !all_nodes_run()) {
+        outwait_absent_nodes();
     }
     for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
         process->absent = process->number > SIM_NODES;
@@ -542,42 +563,120 @@ static bool survives_restart_of_nodes(void)
     return has_reached_all(0);
 }
 
-/* Kills the sequencers and empties the broker. A new command must be delivered, and the last one must stay.
- */
-static const char *check_empty_broker(unsigned last_command)
+/* Kills the sequencers, and empties the broker. */
+static void lose_history(void)
 {
-    settle(true);
     for (unsigned i = SIM_NODES; i < sim.count; i++) {
         kill_process(&sim.processes[i]);
     }
     sim_log("broker", "wipe", "\"target\":\"broker\"");
     network_wipe();
+}
+
+/* A new command must be delivered, and the last one must stay. */
+static const char *check_empty_broker(unsigned last_command)
+{
+    settle(true);
+    lose_history();
     bool is_kept = makes_progress() && has_reached_all(last_command);
     return is_kept ? nullptr : N_("a command is lost after the broker has lost its data");
 }
 
-/* The user starts afresh, but forgets node2, which is paused. It must not bring back its old store. */
-static const char *check_forgotten_node(void)
+static void leave_out(struct sim_process *node)
 {
-    struct sim_process *forgotten = &sim.processes[1];
-    unsigned new_command = sim.calls.submitted;
+    take_step((struct try_step){STEP_PAUSE, node->number});
+    scheduler.left_out = node;
+}
 
-    take_step((struct try_step){STEP_PAUSE, forgotten->number});
-    for (struct sim_process *process = sim.processes; process < sim.processes + sim.count; process++) {
-        if (process != forgotten) {
-            kill_process(process);
-        }
-    }
-    sim_log("broker", "wipe", "\"target\":\"broker\"");
-    network_wipe();
-    scheduler.left_out = forgotten;
+static void write_at(unsigned node)
+{
+    take_step((struct try_step){STEP_SUBMIT, node});
     settle(true);
-    take_step((struct try_step){STEP_SUBMIT, 0});
-    heal();
+}
+
+/* All processes start afresh, but node2 is paused, and keeps its store. Then node1 gets a write. */
+static void restart_all_but_node2(void)
+{
+    leave_out(&sim.processes[1]);
+    kill_process(&sim.processes[0]);
+    kill_process(&sim.processes[2]);
+    lose_history();
+    settle(true);
+    write_at(0);
+}
+
+static void let_all_return(void)
+{
     scheduler.left_out = nullptr;
     heal();
+}
+
+/* node2 returns while the sequencer waits. Its store must stay, and the new write must follow it. */
+static const char *check_late_report(unsigned last_command)
+{
+    restart_all_but_node2();
+    wait_without_repairs(2 * ROUND_MS);
+    let_all_return();
+    if (!has_reached_all(last_command)) {
+        wait_for_recovery();
+    }
+    return has_reached_all(last_command)
+               ? nullptr
+               : N_("a new sequencer erases the store of a node that reconnects in time");
+}
+
+/* node2 returns after that wait. It must not bring back its old store. */
+static const char *check_forgotten_node(void)
+{
+    unsigned new_command = sim.calls.submitted;
+
+    restart_all_but_node2();
+    outwait_absent_nodes();
+    let_all_return();
     return has_reached_all(new_command) ? nullptr
                                         : N_("a node of an earlier run erases or ignores a new write");
+}
+
+/* Twice, a new sequencer continues without the node that is left out, and numbers two writes. */
+static void take_over_twice(void)
+{
+    for (unsigned takeovers = 0; takeovers < 2; takeovers++) {
+        lose_history();
+        settle(true);
+        outwait_absent_nodes();
+        write_at(0);
+        write_at(0);
+    }
+}
+
+/* node2 misses two takeovers. It is only behind, so it must catch up, and needs no restart. */
+static const char *check_node_behind_takeovers(void)
+{
+    struct sim_process *late = &sim.processes[1];
+
+    leave_out(late);
+    write_at(0);
+    take_over_twice();
+    late->absent = true;
+    let_all_return();
+    return late->up ? nullptr : N_("a node that is only behind exits after two takeovers");
+}
+
+/* Only node2 has the last command, whose number the first takeover reuses. It must end with the group's
+ * store. */
+static const char *check_node_ahead_of_takeovers(void)
+{
+    kill_process(&sim.processes[2]);
+    sim.processes[2].absent = true;
+    leave_out(&sim.processes[0]);
+    write_at(1);
+    leave_out(&sim.processes[1]);
+    take_over_twice();
+    let_all_return();
+    if (!clients_see_equal_stores()) {
+        wait_for_recovery();
+    }
+    return clients_see_equal_stores() ? nullptr : N_("a node keeps a command whose number was reused");
 }
 
 /* A node that answers PRINT has every acknowledged command, even after a loss. */
@@ -652,13 +751,25 @@ static const char *check_empty_leader(unsigned last_command)
 static const char *check_slips(void)
 {
     unsigned last_command = sim.calls.submitted - 1;
-    const char *problem =
-        sim_has(HAS_SEQUENCER) ? check_empty_broker(last_command) : check_empty_leader(last_command);
 
+    if (!sim_has(HAS_SEQUENCER)) {
+        const char *problem = check_empty_leader(last_command);
+        return problem != nullptr ? problem : check_foreign_log(last_command);
+    }
+    const char *problem = check_empty_broker(last_command);
     if (problem != nullptr) {
         return problem;
     }
-    return sim_has(HAS_SEQUENCER) ? check_forgotten_node() : check_foreign_log(last_command);
+    switch (random_mix(sim.trial->run.seed, 5) % 4) {
+    case 0:
+        return check_late_report(last_command);
+    case 1:
+        return check_forgotten_node();
+    case 2:
+        return check_node_behind_takeovers();
+    default:
+        return check_node_ahead_of_takeovers();
+    }
 }
 
 /* Commands may be lost for good. But the nodes must continue and agree, and log a loss that they can see. */

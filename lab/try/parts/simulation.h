@@ -23,9 +23,10 @@
 
 struct grpc_call;
 
-#define SIM_NODES         3
-#define SIM_PROCESSES_MAX 5 /* the nodes, and two sequencers */
-#define SIM_LINKS         2 /* of one process to the broker */
+#define SIM_NODES          3
+#define SIM_PROCESSES_MAX  5 /* the nodes, and two sequencers */
+#define SIM_LINKS          2 /* of one process to the broker */
+#define SIM_CHECK_COMMANDS 8 /* the checks at the end of a run submit at most so many */
 
 /* Saved runs contain these numbers, so they must not change. */
 enum sim_step {
@@ -63,10 +64,9 @@ struct sim_process {
     bool asks;     /* has asked for a state since it last installed one */
     int64_t epoch; /* of the last state that it installed */
     struct sim_disk *disk;
-    bool gets_foreign_disk;             /* at its next start, its disk has another group's log */
-    struct sim_process *turned_away_by; /* the node of another group that has made it exit, or nullptr */
-    bool has_changed_folder;            /* its user has answered such an exit with another DATA_DIR */
-    bool gets_old_disk; /* at its next start, its disk is a copy that has only the group's id */
+    bool gets_foreign_disk; /* at its next start, its disk has another group's log */
+    int64_t refused_group;  /* the id of its log, if a node of another group has made it exit; or 0 */
+    bool gets_old_disk;     /* at its next start, its disk is a copy that has only the group's id */
 
     /* The process loses these when it crashes. */
     struct sim_handles {
@@ -188,6 +188,9 @@ bool clients_see_commands(struct sim_process *node, unsigned first, bool only_pu
 
 /* True if the node answers PRINT with its store. The two functions above also see a store that it refuses. */
 bool clients_get_store(struct sim_process *node);
+
+/* Returns the id of the node's group, or 0 if it has none or is down. */
+int64_t clients_see_group(const struct sim_process *node);
 
 /* Sends a new write with the id of the last command. Returns a call for clients_keep_promise. */
 const struct grpc_call *clients_reuse_id(struct sim_process *node);

@@ -71,6 +71,17 @@ def check_edited(commit, part, *names, **environment):
         assert all(Path(folder, name).exists() for name in names), commit
 
 
+def check_version_2_1(part, names, **environment):
+    """Since that version, a scene has only the edited files."""
+    with scratch_folder() as folder:
+        rules = copy_rules("f46ca590", part, folder)
+        for path in rules.iterdir():
+            if path.name not in names:
+                path.unlink()
+        status, out, errors = play(rules, part, "version 2.1.0\n", **environment)
+        assert status == 0 and "warning" not in errors, (names, out, errors)
+
+
 def test_the_hashes_of_the_shipped_rules_are_current():
     header = subprocess.check_output([f"{ROOT}/tools/shipped-rules", "--print"], text=True)
     assert Path(ROOT, "lab/try/builder/shipped_rules.h").read_text() == header, "run tools/shipped-rules"
@@ -169,6 +180,13 @@ def long_edited_rules_of_the_chat_of_version_2_0_play():
         assert status == 0 and "warning" not in errors, (out, errors)
 
 
+def long_edited_rules_of_the_chat_of_version_2_1_play():
+    sources = [f"replication{part}.c" for part in ("", "_primary", "_sets", "_takeover")] + ["candidacy.c"]
+    headers = ["replication.h", "replication_parts.h", "candidacy.h"]
+    for names in sources, ["replication_recovery.c"], headers:
+        check_version_2_1("parte5", names)
+
+
 def long_edited_rules_of_paxos_of_versions_1_5_to_1_16_play():
     for commit in "be6cc1bf", "67692197", "0b03488a", "ca4bffcf":
         check_edited(commit, "paxos", "acceptor.c", "learner.c", "messages.c", "sessions.c")
@@ -191,6 +209,14 @@ def long_edited_files_of_parte4_of_version_1_16_play():
 def long_edited_recovery_files_of_version_2_0_play():
     for names in ["leader.c"], ["catch_up.c", "group.c", "main.c"]:
         check_edited("2821ba57", "parte4", *names, AMQP_URL=shared_broker().url)
+
+
+def long_edited_recovery_files_of_version_2_1_play():
+    url = shared_broker().url
+    for names in ["sequencer_main.c"], ["catch_up.c", "group.c", "main.c"], ["sequencer_recovery.c"]:
+        check_version_2_1("parte3", names, AMQP_URL=url)
+    check_version_2_1("parte3", ["node.h", "group.h", "sequencer_recovery.h"], AMQP_URL=url)
+    check_version_2_1("parte4", ["catch_up.c"], AMQP_URL=url)
 
 
 def long_edited_files_of_version_2_0_that_use_uuids_as_keys_play():

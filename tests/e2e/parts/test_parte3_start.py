@@ -220,8 +220,50 @@ def test_a_node_gets_the_writes_from_before_and_after_the_loss_of_the_history():
         assert node.store() == {"before": 1, "after": 1}
 
 
+def restart_beside_a_node_with_data(store, **settings):
+    """Returns the sequencer and node1, which are empty, and node2, which has x = 1 and is paused."""
+    sequencer, first, second = (
+        store.start("sequencer", "sequencer"),
+        store.start("node1"),
+        store.start("node2"),
+    )
+    second.set("x", 1, wait=True)
+    second.pause()
+    first.kill()
+    lose_the_history(store, sequencer)
+    with contextlib.closing(Stranger(store.broker)) as stranger:
+        stranger.channel.queue_delete(store.name("node1_ordered"))
+    first.restart()
+    sequencer.settings = settings
+    sequencer.restart()
+    return sequencer, first, second
+
+
+def test_no_command_erases_the_store_of_a_node_that_reconnects_late():
+    for members, reason, write in ("node1,node2", "for node2, which", {}), ("", "with MEMBERS", {"y": 2}):
+        with Store("parte3", shared_broker()) as store, concurrent.futures.ThreadPoolExecutor() as client:
+            sequencer, first, second = restart_beside_a_node_with_data(store, MEMBERS=members)
+            for key, value in write.items():
+                assert first.set(key, value)["status"] == "ok"
+            read = client.submit(first.get, "x")
+            sequencer.wait_for("recover", where=message_has(reason))
+            second.resume()
+            assert read.result() == 1
+            assert second.get("x", wait=True) == 1
+            assert store.wait_until_equal([first, second]) == {"x": 1} | write
+
+
+def test_a_new_group_whose_members_have_reported_does_not_wait():
+    """One node reports when it is called, and the other when it connects."""
+    with Store("parte3", shared_broker(), MEMBERS="node1,node2") as store:
+        store.start("node1")
+        sequencer = store.start("sequencer", "sequencer", MEMBERS="node1,node2")
+        assert store.start("node2").set("x", 1, wait=True)["seq"] == 1
+        assert "commands wait" not in sequencer.screen()
+
+
 def restart_until_it_announces_a_new_id(store, sequencer):
-    """It announces the nodes' id while it waits for their reports."""
+    """Its calls have the nodes' id while it waits for their reports."""
     with contextlib.closing(Stranger(store.broker)) as stranger:
         queue = stranger.channel.queue_declare("", exclusive=True).method.queue
         stranger.channel.queue_bind(queue, store.name("kv3_control"))
@@ -248,6 +290,7 @@ def test_a_forgotten_node_exits_whether_it_is_ahead_of_the_new_run_or_level():
                 forgotten.set(key, "old", wait=True)
             forgotten.pause()
             lose_the_history(store, sequencer)
+            sequencer.settings["MEMBERS"] = "node2"
             sequencer.restart()
             node = store.start("node2")
             assert node.set("x", "new", wait=True)["seq"] == 1
@@ -284,6 +327,37 @@ def test_after_a_loss_of_the_history_a_late_node_continues_only_if_its_numbers_w
         assert store.wait_until_equal([present, level]) == {"a": 1, "c": 1}
 
 
+def test_after_two_takeovers_a_node_exits_only_if_its_numbers_were_reused():
+    with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
+        sequencer, ahead = store.start("sequencer", "sequencer"), store.start("ahead")
+        present, behind = (store.start(name, AMQP_URL=relay.url) for name in ("present", "behind"))
+        ahead.set("a", 1, wait=True)
+        behind.wait_for("deliver")
+        behind.pause()
+        present.set("b", 1, wait=True)
+        relay.cut()
+        ahead.set("lost", 1, wait=True)
+        ahead.pause()
+        sequencer.settings["MEMBERS"] = "present"
+        lose_the_history(store, sequencer)
+        with contextlib.closing(Stranger(store.broker)) as stranger:
+            for node in present, behind:
+                stranger.channel.queue_delete(store.name(f"{node.name}_ordered"))
+        relay.restore()
+        sequencer.restart()
+        assert [present.set(key, 1, wait=True)["seq"] for key in "cd"] == [3, 4]
+        lose_the_history(store, sequencer)
+        sequencer.restart()
+        assert present.set("e", 1, wait=True)["seq"] == 5
+        sequencer.restart()  # the history has the takeovers
+
+        ahead.resume()
+        assert_exits_as_of_an_earlier_run(ahead)
+        ahead.restart()
+        behind.resume()
+        assert store.wait_until_equal([present, behind, ahead]) == dict.fromkeys("abcde", 1)
+
+
 def test_a_forgotten_sequencer_exits():
     with Store("parte3", shared_broker()) as store, Relay(store.broker) as relay:
         forgotten = store.start("forgotten", "sequencer", AMQP_URL=relay.url)
@@ -294,11 +368,14 @@ def test_a_forgotten_sequencer_exits():
         relay.cut()
         sequencer = store.start("sequencer", "sequencer")
         lose_the_history(store, sequencer)
+        sequencer.settings["MEMBERS"] = "node2"
         sequencer.restart()
         store.start("node2").set("x", "new", wait=True)
         sequencer.stop()
         relay.restore()
         assert_exits_as_of_an_earlier_run(forgotten)
+        forgotten.restart()
+        assert store.start("node3").get("x", wait=True) == "new"
 
 
 def test_a_sequencer_takes_over_again_after_a_spare_has_continued_its_numbering():

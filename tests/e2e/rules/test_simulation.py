@@ -86,11 +86,16 @@ BUGS_AT_LIMITS = {
             "recent_add(&sequencer->ordered, message->message_uuid,",
         ],
         "keeps no checkpoint": ["send_checkpoint(process, note);", ""],
-        "numbers a waiting command from 1": [
-            "learn_from_node(process, command->sender_id, command->route.group, command->route.after);",
-            "",
+        "admits a node of an earlier run": ["if (can_compare &&", "if (0 &&"],
+        "numbers before the nodes have reported": ["recovery->awaits_nodes = recovery->found_nothing;", ""],
+        "lists only the last takeover": [
+            "while (take_entry(&earlier, &takeover))",
+            "while (0 && take_entry(&earlier, &takeover))",
         ],
-        "admits a node of an earlier run": ["if (group == 0 || group == *own)", "if (1)"],
+        "accepts a node whose numbers were reused": [
+            "own_seq <= last_common_seq &&",
+            "last_common_seq > 0 &&",
+        ],
     },
     PARTE4: {
         "mixes two histories": ["leader_settle_dispute(node, note);", ""],

@@ -39,6 +39,7 @@ class Store:
         self.settings = settings
         self.members = []
         self.closed = False
+        self.has_had_sequencer = False
 
     def __enter__(self):
         return self
@@ -121,6 +122,9 @@ class Member:
             "LOG_LEVEL": "debug",
             "DATA_DIR": os.path.join(self.group.folder, "data-" + self.name),
         }
+        if self.role == "sequencer" and not self.group.has_had_sequencer:
+            self.group.has_had_sequencer = True
+            defaults["MEMBERS"] = self.name  # no node can have data yet, so it need not wait for any
         environment = self.group.environment() | defaults | self.settings
 
         with open(self.screen_path, "ab") as err:

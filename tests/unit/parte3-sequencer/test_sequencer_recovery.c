@@ -117,7 +117,7 @@ static void after_a_lost_history_commands_wait_for_the_node_that_is_furthest(voi
 {
     sequencer_recovery_connected(&recovery, false, 1000);
     assert_false(sequencer_recovery_hear(&recovery, 0));
-    assert_false(recovery.awaits_nodes);
+    assert_true(recovery.awaits_nodes);
     assert_true(sequencer_recovery_believes(&recovery, 5));
     assert_false(sequencer_recovery_believes(&recovery, INT64_MAX));
 
@@ -129,6 +129,38 @@ static void after_a_lost_history_commands_wait_for_the_node_that_is_furthest(voi
     assert_false(sequencer_recovery_tick(&recovery, 2000));
     assert_true(sequencer_recovery_tick(&recovery, 60000));
     assert_false(recovery.awaits_nodes);
+}
+
+static void the_reports_of_all_members_end_the_wait(void **)
+{
+    sequencer_recovery_expect(&recovery, TEXT("node1,node2"));
+    sequencer_recovery_connected(&recovery, false, 0);
+    sequencer_recovery_count_report(&recovery, TEXT("node2"));
+    sequencer_recovery_connected(&recovery, false, 0); /* node2 may have got commands meanwhile */
+    sequencer_recovery_count_report(&recovery, TEXT("node1"));
+    sequencer_recovery_count_report(&recovery, TEXT("node3"));
+    assert_false(sequencer_recovery_tick(&recovery, 1));
+    sequencer_recovery_count_report(&recovery, TEXT("node2"));
+    assert_true(sequencer_recovery_tick(&recovery, 1));
+}
+
+static void after_a_report_of_commands_the_wait_also_needs_a_store(void **)
+{
+    sequencer_recovery_expect(&recovery, TEXT("node1"));
+    sequencer_recovery_connected(&recovery, false, 0);
+    sequencer_recovery_hear(&recovery, 1);
+    sequencer_recovery_count_report(&recovery, TEXT("node1"));
+    assert_false(sequencer_recovery_tick(&recovery, 1));
+    assert_true(sequencer_recovery_take_store(&recovery, 1, complete, TEXT("{\"k1\":1}")));
+    assert_true(sequencer_recovery_tick(&recovery, 1));
+}
+
+static void a_history_ends_the_wait(void **)
+{
+    sequencer_recovery_connected(&recovery, false, 0);
+    connect_to_history(1, 2); /* a spare has numbered these */
+    assert_false(recovery.awaits_nodes);
+    assert_int_equal(rule.next_seq, 3);
 }
 
 static void a_repeated_request_gets_the_history_or_else_the_checkpoint(void **)
@@ -189,6 +221,8 @@ UNIT_MAIN(TEST(a_new_sequencer_continues_after_the_history),
           TEST(a_command_of_the_history_is_unsafe_until_the_broker_confirms_it),
           TEST(a_reconnect_keeps_a_number_unless_another_sequencer_has_used_it),
           TEST(after_a_lost_history_commands_wait_for_the_node_that_is_furthest),
+          TEST(the_reports_of_all_members_end_the_wait),
+          TEST(after_a_report_of_commands_the_wait_also_needs_a_store), TEST(a_history_ends_the_wait),
           TEST(a_repeated_request_gets_the_history_or_else_the_checkpoint),
           TEST(the_checkpoint_waits_for_a_late_confirm_and_a_replay_goes_past_it),
           TEST(the_checkpoint_skips_a_command_whose_place_in_the_history_is_reused),

@@ -36,7 +36,8 @@ parte[34]-*/order.h)
     add_member order delay_ms 'uint64_t delay_ms'
     ;;
 parte3-sequencer/node.h)
-    add_declarations catch_up_lacks_commands group_admits group_admits_command
+    add_member node is_called 'bool is_called'
+    add_declarations catch_up_sequencer_waits catch_up_lacks_commands group_admits group_admits_command
     ;;
 parte3-sequencer/sequencer_main.h)
     add_declarations STATE_IDS
@@ -47,7 +48,9 @@ parte3-sequencer/recovery/checkpoint.h)
     add_declarations checkpoint_add_earlier_ids checkpoint_free
     ;;
 parte3-sequencer/recovery/sequencer_recovery.h)
-    add_declarations sequencer_recovery_recall sequencer_recovery_take_ids
+    add_member sequencer_recovery reported 'struct text members; uint64_t reported'
+    add_declarations sequencer_recovery_recall sequencer_recovery_take_ids sequencer_recovery_expect \
+        sequencer_recovery_count_report sequencer_recovery_list_absent
     ;;
 paxos/rules/outcomes.h)
     add_member outcome is_missing 'bool is_missing'

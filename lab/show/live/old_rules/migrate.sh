@@ -113,4 +113,22 @@ case $place in
 *.h)
     sh "${0%/*}/headers.sh" "$file" "$place"
     ;;
+parte3-sequencer/sequencer_main.c)
+    # Up to 2.1.0, ids were compared as numbers. The sequencer called for no reports, so it must not wait for them.
+    edit 's/#include "(recovery\/)?group\.h"/#define group_continues(...) false/
+        s/\b(sequencer_recovery_tick\([^,]*), \w+\)/\1, UINT64_MAX)/'
+    ;;
+parte3-sequencer/recovery/group.c)
+    # Up to 2.1.0, this file had a header.
+    edit '/#include "group\.h"/s/.*//; s/^bool group_continues\(/static &/'
+    ;;
+parte3-sequencer/recovery/catch_up.c)
+    # Up to 2.1.0, a node answered no call for reports.
+    report='recovery_report(\&node->replica.links.recovery, note, MESSAGE_NO_EPOCH, node->order.next_seq - 1)'
+    edit "s/\\bcase NOTE_LEADER:/case NOTE_CALL: $report; break; &/"
+    ;;
+parte4-leader/recovery/catch_up.c)
+    # Up to 2.1.0, that call did not exist.
+    edit 's/\bcase NOTE_ECHO:/case NOTE_CALL: break; &/'
+    ;;
 esac
