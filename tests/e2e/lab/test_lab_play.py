@@ -110,7 +110,7 @@ def test_members_are_killed_paused_and_cut_off_and_mistakes_are_explained():
         for line, answer in (
             ("kill node9", 'no member "node9"'),
             ("kill", "name a member"),
-            ("restart node2", "node2 is running"),
+            ("start node2", "node2 is running"),
             ("heal", "not partitioned"),
             ("kill node2", "kill node2"),
             ("node2 GET x", "node2 is down"),
@@ -312,6 +312,57 @@ def long_the_pages_of_the_short_programs_show_the_real_experiments():
                     env=os.environ | {"LC_ALL": locale},
                 )
             assert shown in output, output
+
+
+def section_of(page, title):
+    return read(ROOT, f"docs/{page}.md").split(f"\n## {title}")[1].split("\n## ")[0]
+
+
+def expect_the_last_screen(play, section):
+    """A page quotes some of the lines, without their times and ids."""
+    lines = re.findall(r"```text\n(.*?)```", section, re.S)[-1].splitlines()
+    patterns = [" +".join(map(re.escape, line.split())) for line in lines]
+    expect(play, None, "(?s)" + ".*".join(patterns))
+
+
+def type_suggestion(play):
+    suggestion = expect(play, None, r"type:\n((  .*\n)*  (compare|flow).*\n)")[1]
+    print(suggestion, file=play.stdin, flush=True)
+
+
+def type_from(section, play, *lines):
+    for line in lines:
+        assert f"`{line}`" in section, line
+        print(line, file=play.stdin, flush=True)
+
+
+def long_the_short_programs_do_what_their_page_says():
+    broker = {"AMQP_URL": shared_broker().url}
+    for part in "parte1", "parte2":
+        with playing(part, "--short", **broker) as play:
+            type_suggestion(play)
+            expect_the_last_screen(play, section_of("short", "1."))
+
+    with playing("parte3", "--short", **broker) as play:
+        section = section_of("short", "3.")
+        type_suggestion(play)
+        expect_the_last_screen(play, section)
+        type_from(section, play, "flow", "kill node3", "restart node3", "node1 SET y 3")
+        expect(play, None, r"node3 hold +#3")
+
+    with playing("parte4", "--short", **broker) as play:
+        type_suggestion(play)
+        type_from(section_of("short", "4."), play, "node2 SET x 3")
+        expect(play, None, r'(?s)node2 +x = "1".*Only the leader accepts SET')
+
+
+def long_the_short_paxos_adopts_a_vote_as_its_page_says():
+    section = section_of("short-paxos", "The line that makes it safe")
+    with playing("paxos", "--short") as play:
+        type_from(section, play, "kill node1", "node3 SET x 1")
+        expect(play, None, "node2 deliver #1")
+        type_from(section, play, "restart node1", "node1 SET x 2")
+        expect(play, None, r'(?s)I adopt the vote.*node1 deliver #1 SET x="1".*node1 deliver #2 SET x="2"')
 
 
 def long_messages_are_lost_and_duplicated_and_wrong_orders_are_explained():
