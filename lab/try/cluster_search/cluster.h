@@ -71,7 +71,8 @@ void recorder_cite(size_t moment);
 /* Counts a repetition of the last event before that moment. Its line then ends with "(3 times)". */
 void recorder_repeat(size_t moment);
 
-/* Leaves all events so far out of the trace. The picture keeps them. */
+/* Leaves all events so far out of the trace, except for the crashes, whose effects last. The picture keeps
+ * them. */
 void recorder_fold(void);
 
 /* Records the action of `lab live` that causes the following events. */

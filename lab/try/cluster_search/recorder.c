@@ -275,10 +275,11 @@ enum medium { TRACE, PICTURE };
 static size_t select_lines(enum medium medium)
 {
     lines.count = 0;
-    for (size_t i = medium == TRACE ? folded : 0; i < recorded.count; i++) {
+    for (size_t i = 0; i < recorded.count; i++) {
         const struct recorder_item *item = &recorded.items[i];
         bool is_marked = medium == PICTURE && (item->mark != DIAGRAM_EVENT || item->is_cited);
-        if (!is_shown(item) && !is_marked) {
+        bool is_folded = medium == TRACE && i < folded && item->mark != DIAGRAM_CRASH;
+        if (is_folded || (!is_shown(item) && !is_marked)) {
             continue;
         }
         bool is_joined = medium == TRACE && lines.count > 0 && join(&lines.items[lines.count - 1], item);

@@ -82,6 +82,12 @@ bool condition_holds(enum condition condition)
     return holds[condition];
 }
 
+void condition_remove(enum condition condition)
+{
+    holds[condition] = false;
+    compose_suffix();
+}
+
 const char *conditions_label(unsigned number, char label[LABEL_SIZE])
 {
     label[0] = (char)('A' + number % LETTERS);

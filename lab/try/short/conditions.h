@@ -30,6 +30,9 @@ void conditions_end(struct cluster_run *run);
 
 bool condition_holds(enum condition condition);
 
+/* Takes back a condition of the texts, before the first one is typed. */
+void condition_remove(enum condition condition);
+
 /* Writes the label of the value or the post with this number, and returns it: A to Z, then A2 to Z2, and so
  * on. */
 #define LABEL_SIZE 3
