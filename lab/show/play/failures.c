@@ -239,3 +239,16 @@ int failures_act(struct group *group, struct prompt *prompt, enum schedule_actio
     }
     return 0;
 }
+
+/* After `kill leader`, `restart leader` means the first leader, even if another node has taken over. */
+const struct member *failures_find_restarted(struct group *group, struct text name)
+{
+    char typed[SCHEDULE_TARGET_MAX];
+    char target[SCHEDULE_TARGET_MAX];
+
+    join_names(name, typed);
+    if (text_is(text_of(typed), group->plan->first_alias) && is_down(&group->members[0])) {
+        return &group->members[0];
+    }
+    return group_resolve(group, typed, target) ? group_find(group, target) : nullptr;
+}

@@ -13,6 +13,9 @@ bool failures_read_verb(struct text word, enum schedule_action *action);
 int failures_act(struct group *group, struct prompt *prompt, enum schedule_action action, struct text names,
                  struct error *error);
 
+/* Returns the member that `restart NAME` means, or nullptr if the name is wrong. */
+const struct member *failures_find_restarted(struct group *group, struct text name);
+
 /* Lists the members with their addresses and states, and the sides of a partition. */
 void failures_show_members(struct group *group, struct prompt *prompt);
 

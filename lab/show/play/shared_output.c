@@ -57,10 +57,15 @@ const char *shared_output_read(struct shared_output *output, const struct group 
         if (length <= 0) {
             break;
         }
+        const char *writer = find_writer(group, &message);
         for (struct text rest = {bytes, (size_t)length}; rest.length > 0;) {
             struct text line = text_take(&rest, '\n');
+            if (output->filter.takes != nullptr &&
+                output->filter.takes(output->filter.context, writer, line)) {
+                continue;
+            }
             if (screen_line_find(line).bytes != line.bytes) { /* a log line names its node itself */
-                buffer_add_format(&output->lines, "%-9s ", find_writer(group, &message));
+                buffer_add_format(&output->lines, "%-9s ", writer);
             }
             buffer_add_format(&output->lines, "%.*s\n", (int)line.length, line.bytes);
         }

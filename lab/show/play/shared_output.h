@@ -6,10 +6,17 @@
 #include "common/base/buffer.h"
 #include "lab/run/group.h"
 
+/* Gets each line first. If it returns true, the line is not shown. */
+struct output_filter {
+    bool (*takes)(void *context, const char *writer, struct text line);
+    void *context;
+};
+
 /* Initialise with zeros. */
 struct shared_output {
     int ends[2]; /* the lab's and the members'; 0: not open */
     struct buffer lines;
+    struct output_filter filter; /* zeros for none */
 };
 
 /* Call it before the members start. ERROR_FILE. */
