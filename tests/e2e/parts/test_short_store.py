@@ -4,6 +4,7 @@
 import json
 import subprocess
 import sys
+from pathlib import Path
 
 from ordem import LIMIT, lab, scratch_folder
 from short_group import Group, compile_short
@@ -58,7 +59,7 @@ def test_each_changed_key_reaches_the_store_both_logs_and_the_judge():
             node.stop()
         for logs in (ana.log, bia.log), (ana.screen_path, bia.screen_path):
             status, out, _ = lab("compare", *map(str, logs))
-            assert status == 1 and 'é is "ana" at ana, but é is "bia" at bia' in out, out
+            assert status == 1 and 'é ends as "ana" at ana and as "bia" at bia' in out, out
             assert 'also_stored={"é":"bia"}' in out, out
             found = json.loads(lab("compare", "--json", *map(str, logs))[1])
             assert found["differences"] == {"é": {"ana": "ana", "bia": "bia"}}, found
@@ -68,7 +69,9 @@ def test_a_program_without_store_h_may_use_its_names():
     own = "int store_get(void) { return 3; } int store_set, store_own_key;"
     with scratch_folder() as folder:
         built = compile_short(
-            "parte1", folder, lambda source: source.replace(RULE, own).replace(START, "return store_get();")
+            "parte1",
+            Path(folder),
+            lambda source: source.replace(RULE, own).replace(START, "return store_get();"),
         )
         assert subprocess.run([built], timeout=LIMIT).returncode == 3
 
