@@ -68,7 +68,7 @@ int log_sources_read_run(struct log_sources *sources, const struct run_lines *ru
 
 /* Finds the runs in the history of all sources, and sorts them by their starts. Arguments that each hold a
  * group of their own are separate runs, even if they ran at the same time. Errors: ERROR_FILE.
- * (log_source_runs.c) */
+ * (log_source_groups.c) */
 int log_sources_find_runs(struct log_sources *sources, const struct history *all, struct history_runs *runs,
                           struct error *error);
 

@@ -1,4 +1,8 @@
-/* Reads the lines of the log files into a history, and reports the files that are damaged or no logs. */
+/* Reads the lines of the log files into a history, and reports the files that are damaged or no logs.
+ *
+ * All lines are read by the same conventions. Only a later line may reveal one, as 13/05 reveals that 01/05
+ * also begins with the day. `struct log_dialect` holds these conventions. If a pass has changed it, the logs
+ * are read again from their start. */
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "lab/base/encoding.h"

@@ -1,3 +1,9 @@
+/* Text that has the shape of a screen's line gets the first of these that applies:
+ *
+ *     skipped    its node has printed no line that only Ordem prints
+ *     skipped    it is a quotation: it lacks the prefix of that node's other lines, and is either the value
+ * of a logged command, or a sentence damaged    it does not parse, or a user may have typed it; the verdicts
+ * that it could change get `?` a record   otherwise */
 #include "lab/judge/logs/screen_line.h"
 
 #include "common/base/uuid.h"
@@ -318,12 +324,18 @@ static bool has_typed_set(struct text prefix)
     return false;
 }
 
-/* A short program prints its line behind the command that its user is still typing. True if the record is
- * later than the node's previous line. A line that the user has pasted from the screen is not. */
-static bool interrupts_typing(const struct screen_node *node, const struct log_record *record)
+/* True if a user may have typed this text as a value. `record` is nullptr if it does not parse.
+ *
+ * A short program prints its line behind the SET that its user is still typing. That line is later than the
+ * node's previous one. A line that the user has pasted from the screen is not. */
+static bool may_be_typed(struct text prefix, const struct screen_node *node, const struct log_record *record)
 {
-    return node != nullptr && node->has_day && !has_shape(record->ts, DATE_SHAPE) &&
-           record->wall_us > node->of_day_us;
+    if (!has_typed_set(prefix)) {
+        return has_open_quote(prefix);
+    }
+    bool continues_screen = record != nullptr && node != nullptr && node->has_day &&
+                            !has_shape(record->ts, DATE_SHAPE) && record->wall_us > node->of_day_us;
+    return !continues_screen;
 }
 
 /* ---- the line ---- */
@@ -352,63 +364,96 @@ static bool is_own_line(const struct log_record *record, struct text event, bool
            (record->part.bytes != nullptr || record->role.bytes != nullptr);
 }
 
+/* True for a sentence that mentions a node, such as "At 10:00:00.123 node1 delivered the write". `record` is
+ * nullptr if it does not parse. */
+static bool is_sentence(const struct log_record *record, struct text event)
+{
+    if (record != nullptr) {
+        return !text_equal(record->event, event);
+    }
+    return !text_is_one_of(event, COMMAND_EVENTS " start stop recover");
+}
+
+/* The text of a line, cut at its first spaces. */
+struct pieces {
+    struct text prefix, time, name, event, rest;
+    struct text head; /* from the time to the event */
+};
+
+static struct pieces cut_pieces(struct text line, struct text own)
+{
+    struct pieces pieces = {.prefix = {line.bytes, (size_t)(own.bytes - line.bytes)}, .rest = own};
+
+    pieces.time = text_take(&pieces.rest, ' ');
+    pieces.name = text_take(&pieces.rest, ' ');
+    pieces.event = text_take(&pieces.rest, ' ');
+    pieces.head = (struct text){own.bytes, (size_t)(pieces.event.bytes + pieces.event.length - own.bytes)};
+    return pieces;
+}
+
+/* Returns false if the line does not parse. */
+static bool parse(struct log_line_reader *reader, const struct pieces *pieces, struct log_record *record,
+                  bool *has_command)
+{
+    buffer_clear(&reader->json);
+    add_piece(&reader->json, "ts", pieces->time);
+    add_piece(&reader->json, "node", pieces->name);
+    if (!convert_event(&reader->json, pieces->event, pieces->rest, has_command)) {
+        return false;
+    }
+    buffer_add_char(&reader->json, '}');
+    return json_object_read(&reader->object, buffer_text(&reader->json), nullptr) == 0 &&
+           log_record_fill(reader, (struct text){}, record) == LOG_LINE_RECORD &&
+           text_equal(record->node, pieces->name) && restore_fields(&reader->object, *has_command, record);
+}
+
+/* Notes what later lines need to know of this one, and gives it its date. */
+static void accept_line(struct screen_lines *screen, const struct pieces *pieces, struct log_record *record)
+{
+    struct screen_node *node = find_node(screen, pieces->name);
+
+    if (node == nullptr) {
+        node = memory_add(screen->nodes, screen->node_count, screen->node_capacity);
+        *node = (struct screen_node){};
+        text_copy(node->name, sizeof node->name, pieces->name);
+    }
+    node->prefix_length = pieces->prefix.length;
+    note_value(screen, record->value);
+    restore_date(screen, node, record);
+}
+
 enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text line, struct text own,
                                     struct log_record *record)
 {
     struct screen_lines *screen = &reader->dialect.screen;
-    struct text prefix = {line.bytes, (size_t)(own.bytes - line.bytes)};
-    struct text rest = own;
-    struct text time = text_take(&rest, ' ');
-    struct text name = text_take(&rest, ' ');
-    struct text event = text_take(&rest, ' ');
-    struct text head = {own.bytes, (size_t)(event.bytes + event.length - own.bytes)};
-    struct screen_node *node = find_node(screen, name);
-    bool has_usual_prefix = prefix.length == (node != nullptr ? node->prefix_length : 0);
+    const struct pieces pieces = cut_pieces(line, own);
+    const struct screen_node *node = find_node(screen, pieces.name);
+    bool has_other_prefix = pieces.prefix.length != (node != nullptr ? node->prefix_length : 0);
     bool has_command = false;
 
-    /* A user may have pasted a real line as a value. The real one has the prefix of the node's other lines.
-     */
-    if (!has_usual_prefix && text_contains(buffer_text(&screen->values), head)) {
+    if (has_other_prefix && text_contains(buffer_text(&screen->values), pieces.head)) {
         return LOG_LINE_FOREIGN;
     }
-    buffer_clear(&reader->json);
-    add_piece(&reader->json, "ts", time);
-    add_piece(&reader->json, "node", name);
-    bool is_valid = convert_event(&reader->json, event, rest, &has_command);
-    buffer_add_char(&reader->json, '}');
-    is_valid = is_valid && json_object_read(&reader->object, buffer_text(&reader->json), nullptr) == 0 &&
-               log_record_fill(reader, (struct text){}, record) == LOG_LINE_RECORD &&
-               text_equal(record->node, name) && restore_fields(&reader->object, has_command, record);
+    const struct log_record *parsed = parse(reader, &pieces, record, &has_command) ? record : nullptr;
+    bool is_own =
+        parsed != nullptr ? is_own_line(parsed, pieces.event, has_command) : screen_line_is_garbled(own);
 
-    bool is_own = is_valid ? is_own_line(record, event, has_command) : screen_line_is_garbled(own);
     if (node == nullptr && !is_own) {
         screen->needs_second_pass = true;
         return LOG_LINE_FOREIGN;
     }
-    /* A report may mention an event: "At 10:00:00.123 node1 delivered the write". */
-    bool has_own_event = is_valid ? text_equal(record->event, event)
-                                  : text_is_one_of(event, COMMAND_EVENTS " start stop recover");
-    if (!has_own_event && !has_usual_prefix && !is_own) {
+    if (has_other_prefix && !is_own && is_sentence(parsed, pieces.event)) {
         return LOG_LINE_FOREIGN;
     }
-    bool is_behind_set = has_typed_set(prefix);
-    bool may_be_value =
-        is_behind_set ? !(is_valid && interrupts_typing(node, record)) : has_open_quote(prefix);
-    if (may_be_value) {
+    if (may_be_typed(pieces.prefix, node, parsed)) {
         reader->flaw = N_("may be a log line, or a value that a user typed: delete what is in front of its "
                           "time, or else the whole line");
-    }
-    if (may_be_value || !is_valid) {
         return LOG_LINE_DAMAGED;
     }
-    if (node == nullptr) {
-        node = memory_add(screen->nodes, screen->node_count, screen->node_capacity);
-        *node = (struct screen_node){};
-        text_copy(node->name, sizeof node->name, name);
+    if (parsed == nullptr) {
+        return LOG_LINE_DAMAGED;
     }
-    node->prefix_length = prefix.length;
-    note_value(screen, record->value);
-    restore_date(screen, node, record);
+    accept_line(screen, &pieces, record);
     return LOG_LINE_RECORD;
 }
 

@@ -4,9 +4,8 @@
  * Ordem prints: one with a command, or a `start` with its date. That line, and a line with the date, may come
  * later in the logs. A caller that can read the logs twice calls screen_lines_rewind in between.
  *
- * Any text may precede the time, because tools and editors add prefixes of their own. A value that a user
- * typed does not count as a line. The reader knows it from the command that has this value. Without such a
- * command, a line that may be a value is damaged. */
+ * Any text may precede the time, because tools and editors add prefixes of their own. screen_line.c says how
+ * it tells a line from a value that a user typed. */
 #ifndef ORDEM_SCREEN_LINE_H
 #define ORDEM_SCREEN_LINE_H
 

@@ -1,5 +1,8 @@
-/* Recognizes logs such as parte2.log and parte3.log, each of which holds a whole group. Their nodes have the
- * same names, so one history takes them for restarts, or for a clash of names if both groups ran at once. */
+/* Decides which files belong to one group. history_runs.c then divides the logs of each group into runs.
+ *
+ * All files are one group, unless each argument holds a whole group, as parte2.log and parte3.log do. That is
+ * so if each starts several replicas, under names that the first one also uses, and none continues another's
+ * data. One history would take those names for restarts, or for a clash if both groups ran at once. */
 #include "common/memory.h"
 #include "lab/judge/history/log_source.h"
 
@@ -57,35 +60,6 @@ static bool may_be_groups(const struct log_sources *sources, const struct histor
         }
     }
     return count_units(sources) > 1 && !all->rotated && (has_clash(all) || restarts_in_other_file(all));
-}
-
-static bool spans_units(const struct log_sources *sources, const struct run_lines *run)
-{
-    size_t unit = 0;
-
-    for (size_t i = 0; i < sources->count; i++) {
-        if (file_part_is_empty(run->files[i])) {
-            continue;
-        }
-        if (unit != 0 && unit != unit_of(sources, i)) {
-            return true;
-        }
-        unit = unit_of(sources, i);
-    }
-    return false;
-}
-
-/* True if the history has kept the units apart, as it does if each group stopped before the next one started.
- */
-static bool are_apart(const struct log_sources *sources, const struct history *all,
-                      const struct history_runs *runs)
-{
-    for (size_t i = 0; i < runs->count; i++) {
-        if (spans_units(sources, &runs->items[i])) {
-            return false;
-        }
-    }
-    return !has_clash(all);
 }
 
 /* ---- what the history of each unit shows ---- */
@@ -160,29 +134,35 @@ static int add_unit(struct log_sources *sources, size_t unit, struct survey *sur
     return code;
 }
 
-int log_sources_find_runs(struct log_sources *sources, const struct history *all, struct history_runs *runs,
-                          struct error *error)
+/* Leaves `runs` empty if the units turn out to be parts of one group. */
+static int find_runs_of_units(struct log_sources *sources, struct history_runs *runs, struct error *error)
 {
-    struct history_runs of_units = {};
     struct survey survey = {};
     int code = 0;
 
-    history_find_runs(all, sources->count, runs);
-    if (!may_be_groups(sources, all) || are_apart(sources, all, runs)) {
-        return 0;
-    }
     for (size_t unit = 1; code == 0 && !survey.has_fragment && unit <= count_units(sources); unit++) {
-        code = add_unit(sources, unit, &survey, &of_units, error);
+        code = add_unit(sources, unit, &survey, runs, error);
     }
-    if (!survey.has_fragment && (survey.parts.count > 1 || !survey.has_continued)) {
-        memory_sort(of_units.items, of_units.count, sizeof *of_units.items);
-        history_runs_free(runs);
-        *runs = of_units;
+    bool are_groups = !survey.has_fragment && (survey.parts.count > 1 || !survey.has_continued);
+    if (are_groups) {
+        memory_sort(runs->items, runs->count, sizeof *runs->items);
     } else {
-        history_runs_free(&of_units);
+        history_runs_free(runs);
     }
     names_free(&survey.replicas);
     names_free(&survey.parts);
     names_free(&survey.commands);
     return code;
+}
+
+int log_sources_find_runs(struct log_sources *sources, const struct history *all, struct history_runs *runs,
+                          struct error *error)
+{
+    if (may_be_groups(sources, all) && find_runs_of_units(sources, runs, error) != 0) {
+        return error->code;
+    }
+    if (runs->count == 0) {
+        history_find_runs(all, sources->count, runs);
+    }
+    return 0;
 }
