@@ -11,6 +11,7 @@
 #define NAME_SIZE    48
 #define TRACE_WIDTH  76
 #define PICTURE_ROWS 200
+#define KEPT_ITEMS   2000 /* the memory of a longer run is not reused */
 
 struct recorder_item {
     enum recorder_level level;
@@ -100,6 +101,11 @@ void recorder_begin(bool on)
                                  .echo = recorder.echo,
                                  .tolerated = recorder.tolerated,
                                  .invariants_end_run = recorder.invariants_end_run};
+    if (recorded.count > KEPT_ITEMS) {
+        free(recorded.items); /* each process of a short program would inherit this memory */
+        recorded.items = nullptr;
+        recorded.capacity = 0;
+    }
     recorded.count = folded = 0;
     invariant_handler = on_failed_invariant;
 }
