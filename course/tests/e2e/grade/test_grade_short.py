@@ -286,22 +286,23 @@ def long_the_results_say_once_that_an_old_kernel_cannot_keep_the_nodes_apart():
     assert text.count(WEAKER) == 1 and html.count("cannot keep the nodes") == 1, text
 
 
-def long_a_commit_dates_only_the_code_that_it_has():
+def long_a_punctual_commit_dates_only_the_code_that_it_has():
     with_header = '#include "mine.h"\n' + UNEDITED
     with tempfile.TemporaryDirectory() as folder:
-        for student in "committed", "windows", "edited", "header", "untracked":
+        for student in "committed", "windows", "edited", "header", "untracked", "late":
             write(folder, f"class/{student}/short.c", with_header)
             if student != "untracked":
                 write(folder, f"class/{student}/mine.h", "\n")
-            commit(f"{folder}/class/{student}", "2020-01-03")
+            commit(f"{folder}/class/{student}", "2020-01-03" if student == "late" else "2020-01-01")
         write(folder, "class/committed/notes.txt", "no code")
         write(folder, "class/windows/short.c", with_header.replace("\n", "\r\n").encode())
         write(folder, "class/edited/short.c", with_header + "int later;\n")
+        write(folder, "class/late/short.c", with_header + "int later;\n")
         write(folder, "class/header/mine.h", "int later;\n")
         write(folder, "class/untracked/mine.h", "int later;\n")
 
         _, text, rows = grade(folder, "--level", "order", "--due", "2020-01-02 12:00", TRY_RUNS="2")
-        assert [name for name, row in rows.items() if row["late"] == "yes"] == ["committed", "windows"], text
+        assert [name for name, row in rows.items() if row["late"] == "yes"] == ["late"], text
         assert "do not count as late: edited, header, untracked. A commit counts only if" in text, text
 
 
