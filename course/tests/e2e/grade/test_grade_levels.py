@@ -37,7 +37,7 @@ __attribute__((constructor)) static void spy(void)
 def grade(folder, *arguments, cwd=None):
     need_sandbox()
     options = "--out", f"{folder}/out", "--seed", "7"
-    status, text, err = lab("grade", *arguments, *options, cwd=cwd or folder, TRY_RUNS="4")
+    status, text, err = lab("grade", *arguments, *options, cwd=cwd or folder, TRY_RUNS="20")
     return status, " ".join((text + err).split()), grades_in(folder)
 
 
