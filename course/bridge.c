@@ -100,7 +100,7 @@ int course_command(int argc, char **argv)
 void course_print_help(const char *command)
 {
     if (is_command(command, "try")) {
-        exercise_print_help();
+        exercise_print_help(true);
     } else {
         real_command_print_help();
     }

@@ -25,7 +25,8 @@ struct request {
     const char *const *files; /* ends with nullptr */
     const char *algorithm, *level, *guarantee, *up_to;
     int64_t seed;
-    bool is_again, is_complete, checks_solutions, tries_mutants, is_json, wants_help;
+    bool is_again, is_complete, checks_solutions, tries_mutants, is_json;
+    bool wants_help, wants_whole_help;
 };
 
 /* The state of one command. */
@@ -39,7 +40,24 @@ struct job {
     const struct exercise_listener *listener; /* may be nullptr */
 };
 
-void exercise_print_help(void)
+static const char *const common_options =
+    N_("  --again            repeat the last failing run, with every step\n"
+       "  --seed N           try other runs (default: 1)\n"
+       "  --level NAME       try only this level\n"
+       "  --up-to LEVEL      leave out the later levels; a challenge becomes required\n"
+       "  --all              go on after a failure, as lab grade does\n");
+
+static const char *const further_options =
+    N_("  --algorithm NAME   also demand an algorithm that the exercise's page names;\n"
+       "                     any: do not demand the outputs of raft and consensus\n"
+       "  --guarantee NAME   as --all; show a run that breaks it, at --level if given\n"
+       "  --solutions        check the exercise against the list of right and wrong\n"
+       "                     solutions in FILE (default: its solutions.txt)\n"
+       "  --mutants          as --solutions, but list the small changes of the first\n"
+       "                     right solution in Python that still pass\n"
+       "  --json             print the result as JSON\n");
+
+void exercise_print_help(bool is_whole)
 {
     char home[PATH_MAX];
     struct buffer names = {};
@@ -54,25 +72,15 @@ void exercise_print_help(void)
              "\n"
              "FILE is in Python, Java, JavaScript or C, or is a folder with such files.\n"
              "EXERCISE is the path of a folder with an exercise.txt, or one of these:\n"
-             "%s"
-             "\n"
-             "  --algorithm NAME   also demand an algorithm that the exercise's page names;\n"
-             "                     any: do not demand the outputs of raft and consensus\n"
-             "  --again            repeat the last failing run, with every step\n"
-             "  --seed N           try other runs (default: 1)\n"
-             "  --level NAME       try only this level\n"
-             "  --up-to LEVEL      leave out the later levels; a challenge becomes required\n"
-             "  --all              go on after a failure, as lab grade does\n"
-             "  --guarantee NAME   as --all; show a run that breaks it, at --level if given\n"
-             "  --solutions        check the exercise against the list of right and wrong\n"
-             "                     solutions in FILE (default: its solutions.txt)\n"
-             "  --mutants          as --solutions, but list the small changes of the first\n"
-             "                     right solution in Python that still pass\n"
-             "  --json             print the result as JSON\n"
-             "\n"
-             "Exit status: 0 it passes, 1 a guarantee is broken, 2 no verdict (it does not\n"
-             "compile or start, has an endless loop, or does not do the same twice).\n"),
+             "%s"),
            buffer_string(&lines));
+    printf(_("\nExample: lab %s\n\n"), "try election bully.py");
+    printf("%s%s\n", _(common_options), is_whole ? _(further_options) : "");
+    puts(_("Exit status: 0 it passes, 1 a guarantee is broken, 2 no verdict (it does not\n"
+           "compile or start, has an endless loop, or does not do the same twice)."));
+    if (!is_whole) {
+        printf(_("For all options, type lab %s --help-all.\n"), "try");
+    }
     buffer_free(&names);
     buffer_free(&lines);
 }
@@ -96,7 +104,9 @@ static int read_option(struct request *request, int letter, const char *word, st
         request->is_complete = true;
         return 0;
     case 'h':
+    case 'H':
         request->wants_help = true;
+        request->wants_whole_help = letter == 'H';
         return 0;
     case 'j':
         request->is_json = true;
@@ -138,12 +148,19 @@ static void accept_backslashes(char *path)
 static int read_arguments(struct request *request, int argc, char **argv, struct error *error)
 {
     static const struct option known[] = {
-        {"again", no_argument, nullptr, 'a'},       {"algorithm", required_argument, nullptr, 'A'},
-        {"all", no_argument, nullptr, 'c'},         {"guarantee", required_argument, nullptr, 'g'},
-        {"help", no_argument, nullptr, 'h'},        {"json", no_argument, nullptr, 'j'},
-        {"level", required_argument, nullptr, 'l'}, {"mutants", no_argument, nullptr, 'm'},
-        {"solutions", no_argument, nullptr, 'o'},   {"seed", required_argument, nullptr, 's'},
-        {"up-to", required_argument, nullptr, 'u'}, {nullptr},
+        {"again", no_argument, nullptr, 'a'},
+        {"algorithm", required_argument, nullptr, 'A'},
+        {"all", no_argument, nullptr, 'c'},
+        {"guarantee", required_argument, nullptr, 'g'},
+        {"help", no_argument, nullptr, 'h'},
+        {"json", no_argument, nullptr, 'j'},
+        {"level", required_argument, nullptr, 'l'},
+        {"mutants", no_argument, nullptr, 'm'},
+        {"solutions", no_argument, nullptr, 'o'},
+        {"seed", required_argument, nullptr, 's'},
+        {"up-to", required_argument, nullptr, 'u'},
+        {"help-all", no_argument, nullptr, 'H'},
+        {nullptr},
     };
 
     *request = (struct request){.seed = DEFAULT_SEED};
@@ -452,7 +469,7 @@ int exercise_command_with(int argc, char **argv, const struct exercise_listener 
     if (read_arguments(&job->request, argc, argv, &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
     } else if (job->request.wants_help) {
-        exercise_print_help();
+        exercise_print_help(job->request.wants_whole_help);
         status = EXERCISE_PASSES;
     } else {
         status = run_job(job);

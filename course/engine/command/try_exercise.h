@@ -27,7 +27,7 @@ struct exercise_listener {
 
 int exercise_command_with(int argc, char **argv, const struct exercise_listener *listener);
 
-void exercise_print_help(void);
+void exercise_print_help(bool is_whole);
 
 /* The folder for results: "runs", or "build/runs" in Ordem's sources. */
 const char *exercise_runs_folder(void);

@@ -13,43 +13,51 @@
 #define REPEATS_MAX        100
 #define NAME_COLUMNS       200
 
-#define FLAGS "--json --help -h --wait"
+#define FLAGS "--json --help --help-all -h --wait"
 
-void real_options_print_help(void)
+static const char *const usage =
+    N_("usage: lab run EXERCISE FILE… [options]\n"
+       "       lab run EXERCISE --program COMMAND [options]\n"
+       "Runs your node on real processes and sockets, plays the exercise's clients, and\n"
+       "asks its checker. node2=FILE gives one node another solution.\n"
+       "\n"
+       "Example: lab run election bully.py --kill leader@1s\n"
+       "\n"
+       "  --program COMMAND   a program that does its own communication; node3=COMMAND\n"
+       "                      for one node\n"
+       "  --versus OTHER      also run this file, or this command, and compare the costs\n"
+       "  --nodes 3,5,7       a run for each of these numbers, from 2 to 16 (3)\n"
+       "  --ops N             requests of each kind, for all nodes together\n"
+       "  --delay 0-30ms      delay each message; each channel keeps its order\n"
+       "  --loss P            probability that a message is lost\n"
+       "  --kill node1@1s     kill -9 that long after the first request; also leader@1s\n");
+
+static const char *const further_options =
+    N_("  --restart-after 1s  restart each killed node after this time (never)\n"
+       "  --duplicate P       probability that a message arrives twice\n"
+       "  --reorder P         probability that the sender's next one overtakes it\n"
+       "  --pause M@1s-2s     freeze node M between these times\n"
+       "  --partition M,M@1s-2s  cut these nodes off from all others\n"
+       "  --for 2s            the duration of a --pause or --partition without an end\n"
+       "  --repeat N          make each run N times, and give medians with their range\n"
+       "  --rate N            scripts that begin in a second, at most (50)\n"
+       "  --seed N            other requests and faults (42)\n"
+       "  --algorithm NAME    also demand an algorithm that the exercise's page names\n"
+       "  --level NAME        the level to judge (one that allows these faults)\n"
+       "  --timeout 10s       how long to wait for a start, or for progress\n"
+       "  --expect KEYS       only these guarantees decide the exit status\n"
+       "  --json              print one JSON object, for scripts\n"
+       "  --out DIR           the folder for the logs and the report\n"
+       "  --as node1 --peers HOST,HOST,HOST  start only this node, with a prompt; the\n"
+       "                      others run on these machines. HOST:PORT chooses a port\n");
+
+void real_options_print_help(bool is_whole)
 {
-    fputs(_("usage: lab run EXERCISE FILE… [options]\n"
-            "       lab run EXERCISE --program COMMAND [options]\n"
-            "Runs your node on real processes and sockets, plays the exercise's clients, and\n"
-            "asks its checker. node2=FILE gives one node another solution.\n"
-            "\n"
-            "  --program COMMAND   a program that does its own communication; node3=COMMAND\n"
-            "                      for one node\n"
-            "  --versus OTHER      also run this file, or this command, and compare the costs\n"
-            "  --nodes 3,5,7       a run for each of these numbers, from 2 to 16 (3)\n"
-            "  --repeat N          make each run N times, and give medians with their range\n"
-            "  --ops N             requests of each kind, for all nodes together\n"
-            "  --rate N            scripts that begin in a second, at most (50)\n"
-            "  --delay 0-30ms      delay each message; each channel keeps its order\n"
-            "  --loss P            probability that a message is lost\n"
-            "  --duplicate P       probability that it arrives twice\n"
-            "  --reorder P         probability that the sender's next one overtakes it\n"
-            "  --kill node1@1s     kill -9 that long after the first request; also leader@1s\n"
-            "  --restart-after 1s  restart each killed node after this time (never)\n"
-            "  --pause M@1s-2s     freeze node M between these times\n"
-            "  --partition M,M@1s-2s  cut these nodes off from all others\n"
-            "  --for 2s            the duration of a --pause or --partition without an end\n"
-            "  --seed N            other requests and faults (42)\n"
-            "  --algorithm NAME    also demand an algorithm that the exercise's page names\n"
-            "  --level NAME        the level to judge (one that allows these faults)\n"
-            "  --timeout 10s       how long to wait for a start, or for progress\n"
-            "  --expect KEYS       only these guarantees decide the exit status\n"
-            "  --json              print one JSON object, for scripts\n"
-            "  --out DIR           the folder for the logs and the report\n"
-            "  --as node1 --peers HOST,HOST,HOST  start only this node, with a prompt; the\n"
-            "                      others run on these machines. HOST:PORT chooses a port\n"
-            "\n"
-            "Exit status: 0 all guarantees hold, 1 one is violated, 2 cannot tell, or error.\n"),
-          stdout);
+    printf("%s%s\n", _(usage), is_whole ? _(further_options) : "");
+    fputs(_("Exit status: 0 all guarantees hold, 1 one is violated, 2 cannot tell, or error.\n"), stdout);
+    if (!is_whole) {
+        printf(_("For all options, type lab %s --help-all.\n"), "run");
+    }
 }
 
 const char *real_options_subject(int argc, char **argv)
@@ -151,33 +159,20 @@ static int read_network(struct real_options *options, const char *name, const ch
 }
 
 static const struct option known[] = {
-    {"as", required_argument, nullptr, 'a'},
-    {"delay", required_argument, nullptr, 'd'},
-    {"duplicate", required_argument, nullptr, 'D'},
-    {"expect", required_argument, nullptr, 'e'},
-    {"for", required_argument, nullptr, 'f'},
-    {"help", no_argument, nullptr, 'h'},
-    {"json", no_argument, nullptr, 'j'},
-    {"kill", required_argument, nullptr, 'k'},
-    {"algorithm", required_argument, nullptr, 'A'},
-    {"level", required_argument, nullptr, 'l'},
-    {"loss", required_argument, nullptr, 'L'},
-    {"nodes", required_argument, nullptr, 'n'},
-    {"ops", required_argument, nullptr, 'N'},
-    {"out", required_argument, nullptr, 'o'},
-    {"partition", required_argument, nullptr, 'c'},
-    {"pause", required_argument, nullptr, 'z'},
-    {"peers", required_argument, nullptr, 'P'},
-    {"program", required_argument, nullptr, 'p'},
-    {"reorder", required_argument, nullptr, 'R'},
-    {"repeat", required_argument, nullptr, 'x'},
-    {"restart-after", required_argument, nullptr, 'r'},
-    {"seed", required_argument, nullptr, 's'},
-    {"timeout", required_argument, nullptr, 't'},
-    {"up-to", required_argument, nullptr, 'u'},
-    {"rate", required_argument, nullptr, 'v'},
-    {"versus", required_argument, nullptr, 'V'},
-    {nullptr},
+    {"as", required_argument, nullptr, 'a'},        {"delay", required_argument, nullptr, 'd'},
+    {"duplicate", required_argument, nullptr, 'D'}, {"expect", required_argument, nullptr, 'e'},
+    {"for", required_argument, nullptr, 'f'},       {"help", no_argument, nullptr, 'h'},
+    {"help-all", no_argument, nullptr, 'H'},        {"json", no_argument, nullptr, 'j'},
+    {"kill", required_argument, nullptr, 'k'},      {"algorithm", required_argument, nullptr, 'A'},
+    {"level", required_argument, nullptr, 'l'},     {"loss", required_argument, nullptr, 'L'},
+    {"nodes", required_argument, nullptr, 'n'},     {"ops", required_argument, nullptr, 'N'},
+    {"out", required_argument, nullptr, 'o'},       {"partition", required_argument, nullptr, 'c'},
+    {"pause", required_argument, nullptr, 'z'},     {"peers", required_argument, nullptr, 'P'},
+    {"program", required_argument, nullptr, 'p'},   {"reorder", required_argument, nullptr, 'R'},
+    {"repeat", required_argument, nullptr, 'x'},    {"restart-after", required_argument, nullptr, 'r'},
+    {"seed", required_argument, nullptr, 's'},      {"timeout", required_argument, nullptr, 't'},
+    {"up-to", required_argument, nullptr, 'u'},     {"rate", required_argument, nullptr, 'v'},
+    {"versus", required_argument, nullptr, 'V'},    {nullptr},
 };
 
 /* Returns the field of an option whose value is kept as it is, or nullptr. */
@@ -245,7 +240,9 @@ static int read_option(struct real_options *options, struct endings *endings, in
         options->is_json = true;
         return 0;
     case 'h':
+    case 'H':
         options->wants_help = true;
+        options->wants_whole_help = letter == 'H';
         return 0;
     default:
         *text_field(options, letter) = optarg;

@@ -32,7 +32,7 @@ struct real_options {
 
     const char *algorithm, *level, *up_to, *expected, *folder; /* nullptr if not given */
     const char *own_name, *peers;                              /* of a node that is started by hand */
-    bool is_json, wants_help;
+    bool is_json, wants_help, wants_whole_help;
 };
 
 /* argv[0] is "run". ERROR_CONFIG. The caller frees the options in both cases. */
@@ -49,7 +49,7 @@ const char *real_options_name_program(const struct real_options *options);
 /* The first argument that is no option and no option's value; nullptr if there is none. */
 const char *real_options_subject(int argc, char **argv);
 
-void real_options_print_help(void);
+void real_options_print_help(bool is_whole);
 
 void real_options_free(struct real_options *options);
 

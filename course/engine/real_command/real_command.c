@@ -58,7 +58,7 @@ bool real_command_applies(int argc, char **argv)
 
 void real_command_print_help(void)
 {
-    real_options_print_help();
+    real_options_print_help(true);
 }
 
 /* ---- what the options name ---- */
@@ -402,7 +402,7 @@ int real_command(int argc, char **argv)
     if (real_options_read(&job->options, argc, argv, &error) != 0) {
         fprintf(stderr, "lab: %s\n", error.words);
     } else if (job->options.wants_help) {
-        real_options_print_help();
+        real_options_print_help(job->options.wants_whole_help);
         status = STATUS_HOLDS;
     } else {
         status = run_job(job);

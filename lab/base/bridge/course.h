@@ -24,7 +24,7 @@ bool course_takes(int argc, char **argv);
 /* Runs such a command, `lab handout` or `lab grade`. Returns the exit status. */
 int course_command(int argc, char **argv);
 
-/* Prints the course's part of the help of `lab try` or `lab run`. */
+/* Prints the course's part of the --help-all of `lab try` or `lab run`. */
 void course_print_help(const char *command);
 
 /* True if the first of these words names an exercise. */

@@ -73,6 +73,9 @@ static cJSON *describe(const struct run_options *options)
     if (options->is_short) {
         cJSON_AddTrueToObject(run, "short");
     }
+    if (options->level != nullptr) {
+        cJSON_AddStringToObject(run, "level", options->level->name);
+    }
     if (options->write[0] != '\0') {
         cJSON_AddStringToObject(run, "write", options->write);
     }
@@ -179,6 +182,18 @@ static int read_quorum(const struct json_member *member, struct run_options *opt
     return 0;
 }
 
+static int read_level(const struct json_member *member, struct run_options *options, struct error *error)
+{
+    if (member == nullptr) {
+        return 0;
+    }
+    options->level = run_level_find(options->part, member->text);
+    if (options->level == nullptr || !options->is_short) {
+        return error_set(error, ERROR_CONFIG, "\"level\" must be a level of that short program");
+    }
+    return 0;
+}
+
 static bool is_true(const struct json_object *object, const char *name)
 {
     const struct json_member *member = json_object_get(object, name);
@@ -229,6 +244,7 @@ static int read_members(const struct json_object *object, struct run_options *op
         read_experiment(json_object_get(object, "experiment"), options, error) != 0 ||
         (write != nullptr && short_set_write(options, write->text, error) != 0) ||
         read_quorum(json_object_get(object, "quorum"), options, error) != 0 ||
+        read_level(json_object_get(object, "level"), options, error) != 0 ||
         read_events(json_object_get(object, "events"), &options->schedule, error) != 0) {
         return error->code;
     }

@@ -4,11 +4,13 @@
 
 #include "common/net/faults/faults.h"
 #include "lab/base/plan/part_plan.h"
+#include "lab/base/plan/run_level.h"
 
-#define RUN_PROGRAMS_MAX 16
-#define RUN_BROKERS_MAX  7
-#define RUN_ATTEMPTS     4 /* of a client, that fit into the timeout of a request */
-#define RUN_INTERRUPTED  1 /* the result of a function that the user has interrupted */
+#define RUN_PROGRAMS_MAX   16
+#define RUN_BROKERS_MAX    7
+#define RUN_PATIENCE_MAX_S 3600
+#define RUN_ATTEMPTS       4 /* of a client, that fit into the timeout of a request */
+#define RUN_INTERRUPTED    1 /* the result of a function that the user has interrupted */
 
 /* The judge calls an unsent write lost after this long without any delivery. So a run waits as long. */
 #define JUDGE_UNSENT_WAIT_MS 10000
@@ -46,6 +48,7 @@ struct run_options {
     struct fault_settings network; /* its seed is also that of the workload */
     struct schedule schedule;      /* sorted and checked */
     uint32_t quiet_ms;             /* the silence that ends a run, on top of the delays */
+    unsigned patience_s;           /* that silence while deliveries are missing; 0: the default */
     char directory[4000];          /* for the logs */
 
     unsigned brokers;    /* nodes of a private RabbitMQ */
@@ -68,6 +71,11 @@ struct run_options {
     bool was_slow;        /* the machine delayed the members of a failover test while one was down */
     bool was_cut_short; /* the lab stopped the members before they had finished, so the logs prove nothing */
 
+    /* Results that only the screen shows. */
+    unsigned waited_ms;  /* the silence after which the lab stopped waiting for missing deliveries, or 0 */
+    unsigned late_ms;    /* the latest message or timer that broke a takeover's assumption, or 0 */
+    bool has_used_timer; /* a timer of the rule has caused a message or a delivery */
+
     /* The values of --program: "python3 rule.py" for all nodes, "node3=java Rule" for one. The last match
      * wins. */
     const char *programs[RUN_PROGRAMS_MAX];
@@ -75,9 +83,10 @@ struct run_options {
     const char *rule;  /* the file of --rule, from which the lab builds the first program; or nullptr */
     bool had_programs; /* run.json names programs; the lab never runs commands from a file */
 
-    bool is_short;             /* the members run the part's short.c, or the short program in `rule` */
-    char write[16];            /* its own command that the clients type in place of SET, or "" */
-    const char *short_program; /* compiled from that file (short/short_build.h) */
+    bool is_short;                 /* the members run the part's short.c, or the short program in `rule` */
+    char write[16];                /* its own command that the clients type in place of SET, or "" */
+    const char *short_program;     /* compiled from that file (short/short_build.h) */
+    const struct run_level *level; /* nullptr without --level */
 };
 
 /* The plan of the run's members. */

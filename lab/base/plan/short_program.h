@@ -5,9 +5,10 @@
 #include "lab/base/plan/part_plan.h"
 #include "lab/base/plan/run_options.h"
 
-#define SHORT_STUCK_SIGNAL    SIGPROF               /* ends a process that hangs in a loop or a call */
-#define SHORT_PART_VARIABLE   "LAB_PART"            /* the field `part` of a process's first log line */
-#define SHORT_BROKER_VARIABLE "LAB_PART_HAS_BROKER" /* "true" or "false" */
+#define SHORT_STUCK_SIGNAL      SIGPROF               /* ends a process that hangs in a loop or a call */
+#define SHORT_PART_VARIABLE     "LAB_PART"            /* the field `part` of a process's first log line */
+#define SHORT_BROKER_VARIABLE   "LAB_PART_HAS_BROKER" /* "true" or "false" */
+#define SHORT_PUNCTUAL_VARIABLE "LAB_PUNCTUAL"        /* if set, a process logs late messages and timers */
 
 /* The receiver_id of a datagram, in a part whose messages usually go through the broker. */
 #define SHORT_MULTICAST_RECEIVER "(multicast)"

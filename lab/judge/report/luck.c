@@ -5,9 +5,10 @@
 #include "common/log/group_folder.h"
 #include "common/system/program.h"
 #include "lab/base/arguments.h"
+#include "lab/base/plan/program_choice.h"
 #include "lab/base/program_image.h"
 #include "lab/judge/promise.h"
-#include "lab/judge/report/report.h"
+#include "lab/judge/report/level_verdict.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -16,6 +17,7 @@
 
 #define RACE_BREAKS (BIT(CAUSAL) | BIT(TOTAL) | BIT(CONVERGENCE) | BIT(LINEARIZABLE))
 
+#define FAULT_SHARE    0.1 /* of the messages, in the options below */
 #define COMMAND_INDENT 4
 #define LAB_IN_A_CLONE "build/lab" /* as the pages write it */
 
@@ -35,13 +37,17 @@ static const struct fault {
 
 /* ---- which guarantees held by luck ---- */
 
-/* `plan` may be nullptr. */
+/* `plan` may be nullptr. A user's rule may promise more than its part, and a level demands its own
+ * guarantees. */
 static bool is_unpromised(const struct report *report, const struct part_plan *plan, enum guarantee guarantee)
 {
     struct run_options run;
-    bool clients_wait = subject_find_run(report, &run) && run.wait;
+    bool is_known = subject_find_run(report, &run);
 
-    return plan != nullptr && part_plan_breaks(plan, promise_of(guarantee), clients_wait);
+    if (plan == nullptr || level_of(report) != nullptr || (is_known && run_has_own_rule(&run))) {
+        return false;
+    }
+    return part_plan_breaks(plan, promise_of(guarantee), is_known && run.wait);
 }
 
 static bool is_lucky(const struct report *report, const struct part_plan *plan, enum guarantee guarantee)
@@ -70,15 +76,12 @@ const char *luck_remark(const struct report *report, enum guarantee guarantee)
 
 /* ---- which violations are expected ---- */
 
-/* True for a violation that the part's design allows. A user's rule may promise more than the part. */
+/* True for a violation that the part's design allows. */
 static bool is_expected(const struct report *report, enum guarantee guarantee)
 {
-    struct run_options run;
-    bool has_own_rule = subject_find_run(report, &run) && run_has_own_rule(&run);
     bool is_violated = report->judgement.verdicts[guarantee].outcome == OUTCOME_VIOLATED;
 
-    return is_violated && !has_own_rule &&
-           is_unpromised(report, subject_find_part(&report->history), guarantee);
+    return is_violated && is_unpromised(report, subject_find_part(&report->history), guarantee);
 }
 
 const char *luck_mark(const struct report *report, enum guarantee guarantee)
@@ -125,30 +128,28 @@ static void add_faults(const struct part_plan *plan, unsigned lucky, struct buff
     }
 }
 
-/* True if the run had a staged race, and a guarantee that it should break has held, as with an edited rule.
- * Suggesting that race again would be useless. */
-static bool has_passed_race(const struct run_options *run, unsigned lucky)
+/* Returns the bits of the promises that the run's own faults have put to the test. `run` may be nullptr. */
+static unsigned find_tested(const struct run_options *run)
 {
-    if (run == nullptr || !run->races) {
-        return false;
+    if (run == nullptr) {
+        return 0;
     }
-    /* `lab try` gives all nodes the same rule. */
-    bool has_one_rule = run->program_count == 0 ||
-                        (run->program_count == 1 && fnmatch("node[0-9]*=*", run->programs[0], 0) != 0);
-    return has_one_rule && (lucky & RACE_BREAKS) != 0;
+    return (run->network.loss >= FAULT_SHARE ? BIT(DELIVERY) : 0) |
+           (run->network.duplicate >= FAULT_SHARE ? BIT(NO_DUPLICATES) : 0) |
+           (run->network.reorder >= FAULT_SHARE ? BIT(FIFO) : 0) | (run->races ? RACE_BREAKS : 0);
 }
 
-static void add_programs(const struct run_options *run, struct buffer *command)
+/* Appends the words that name the run's program in the user's folder. `run` may be nullptr. */
+static void add_program(const struct part_plan *plan, const struct run_options *run, struct buffer *command)
 {
-    if (run->is_short) {
-        buffer_add_string(command, " --short");
+    struct program_choice choice = {plan, .is_short = run != nullptr && run->is_short};
+    bool has_file = run != nullptr && run->rule != nullptr;
+
+    if (has_file) {
+        path_format(choice.file, "%s", run->rule);
     }
-    if (run->rule != nullptr) {
-        buffer_add_string(command, " --rule ");
-        argument_quote(run->rule, command);
-        return;
-    }
-    for (unsigned i = 0; i < run->program_count; i++) {
+    program_choice_add_words(&choice, run != nullptr && run->level != nullptr, command);
+    for (unsigned i = 0; run != nullptr && !has_file && i < run->program_count; i++) {
         buffer_add_string(command, " --program ");
         argument_quote(run->programs[i], command);
     }
@@ -158,12 +159,13 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
                   struct buffer *command)
 {
     const struct part_plan *plan = subject_find_part(&report->history);
+    const struct run_options *run = report->run;
     struct buffer titles = {};
     unsigned lucky = 0;
     unsigned count = 0;
 
     for (enum guarantee g = 0; g < GUARANTEE_COUNT; g++) {
-        if (is_lucky(report, plan, g)) {
+        if (is_lucky(report, plan, g) && (find_tested(run) & 1U << promise_of(g)) == 0) {
             buffer_add_format(&titles, "%s%s", count > 0 ? ", " : "", guarantee_title(g));
             lucky |= 1U << promise_of(g);
             count++;
@@ -172,25 +174,19 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
     if (count == 0) {
         return false;
     }
-    if (has_passed_race(report->run, lucky)) {
-        buffer_add_format(sentence,
-                          _("Held even in the staged race, but not promised by %s: %s. To test the rule in "
-                            "many more runs:"),
-                          plan->name, buffer_string(&titles));
-        buffer_add_format(command, "%s try %s", name_lab(hides_paths), plan->name);
+    buffer_add_format(sentence,
+                      ngettext("Held in this run, but not promised by %s: %s. To test it:",
+                               "Held in this run, but not promised by %s: %s. To test them:", count),
+                      plan->name, buffer_string(&titles));
+    buffer_add_format(command, "%s run", name_lab(hides_paths));
+    if (hides_paths) {
+        buffer_add_format(command, " %s", plan->name);
     } else {
-        buffer_add_format(sentence,
-                          ngettext("Held in this run, but not promised by %s: %s. To test it:",
-                                   "Held in this run, but not promised by %s: %s. To test them:", count),
-                          plan->name, buffer_string(&titles));
-        buffer_add_format(command, "%s run %s", name_lab(hides_paths), plan->name);
-        add_faults(plan, lucky, command);
-        if (report->run != nullptr && report->run->write[0] != '\0' && !hides_paths) {
-            buffer_add_format(command, " --write %s", report->run->write);
-        }
+        add_program(plan, run, command);
     }
-    if (report->run != nullptr && !hides_paths) {
-        add_programs(report->run, command);
+    add_faults(plan, lucky, command);
+    if (run != nullptr && run->write[0] != '\0' && !hides_paths) {
+        buffer_add_format(command, " --write %s", run->write);
     }
     buffer_free(&titles);
     return true;
@@ -203,21 +199,59 @@ static bool is_in_compose(void)
     return program_is_in_part_image() || config_text(GROUP_FOLDER_VARIABLE, nullptr) != nullptr;
 }
 
-/* After a run of a short program without a violation, suggests `lab try`: one run misses most mistakes of an
- * edit. Prints nothing if the screen shows that command already, as `advised`. */
-static void print_search(const struct page *page, const struct report *report, struct text advised)
+/* Where a part has several levels, only the user knows which one an edit is for. Returns false, and prints
+ * nothing, if it has not. */
+static bool print_levels(const struct page *page, const struct run_options *run)
+{
+    struct buffer names = {};
+    bool has_several = run_level_add_names(run->part, &names) > 1;
+
+    if (has_several) {
+        page_print_line(page,
+                        text_of(STRING_OF(_("  To judge a project, use run --level with one of: %s"),
+                                          buffer_string(&names))),
+                        0, 4);
+        fputc('\n', page->out);
+    }
+    buffer_free(&names);
+    return has_several;
+}
+
+/* One run misses most mistakes of an edit. `lab try` gives all nodes the same rule. */
+static bool deserves_search(const struct report *report)
+{
+    const struct run_options *run = report->run;
+    bool has_one_rule = run->program_count == 0 ||
+                        (run->program_count == 1 && fnmatch("node[0-9]*=*", run->programs[0], 0) != 0);
+    struct run_options finished;
+
+    if (run->level != nullptr) {
+        return true;
+    }
+    if (run->is_short) {
+        return judgement_outcome(&report->judgement) != OUTCOME_VIOLATED;
+    }
+    return has_one_rule && subject_find_run(report, &finished) && run_has_own_rule(&finished);
+}
+
+void luck_print_search(const struct page *page, const struct report *report)
 {
     const struct run_options *run = report->run;
     struct buffer command = {};
 
-    if (run == nullptr || !run->is_short || judgement_outcome(&report->judgement) == OUTCOME_VIOLATED) {
+    if (run == nullptr) {
         return;
     }
-    buffer_add_format(&command, "%s try %s", name_lab(false), run->part);
-    add_programs(run, &command);
-    if (!text_equal(buffer_text(&command), advised)) {
-        fprintf(page->out, _("  To test many more runs: %s\n"), buffer_string(&command));
+    bool may_be_project = run->is_short && run->showed_own_rule && run->level == nullptr;
+    if ((may_be_project && print_levels(page, run)) || !deserves_search(report)) {
+        return;
     }
+    buffer_add_format(&command, "%s try", name_lab(false));
+    add_program(part_plan_find(run->part), run, &command);
+    if (run->level != nullptr) {
+        buffer_add_format(&command, " --level %s", run->level->name);
+    }
+    fprintf(page->out, _("  To test many more runs: %s\n"), buffer_string(&command));
     buffer_free(&command);
 }
 
@@ -235,7 +269,7 @@ void luck_print(const struct page *page, const struct report *report, const char
         page_print(page, STYLE_STRONG, buffer_string(&command));
         fputc('\n', page->out);
     }
-    print_search(page, report, buffer_text(&command));
+    luck_print_search(page, report);
     buffer_free(&sentence);
     buffer_free(&command);
 }
@@ -248,7 +282,7 @@ void luck_print_briefly(const struct page *page, const struct report *report)
     if (!is_in_compose() && luck_explain(report, false, &sentence, &command)) {
         fprintf(page->out, _("  Luck? Try: %s\n"), buffer_string(&command));
     }
-    print_search(page, report, buffer_text(&command));
+    luck_print_search(page, report);
     buffer_free(&sentence);
     buffer_free(&command);
 }

@@ -1,6 +1,6 @@
 /* Luck must not look like a guarantee, and a part's known weakness not like a bug. This module marks the
  * verdicts on what the part does not promise (plan/parts.c), and finds the command that breaks those that
- * held. */
+ * held. What a user's own rule promises is unknown, so its verdicts get no mark. */
 #ifndef ORDEM_LUCK_H
 #define ORDEM_LUCK_H
 
@@ -26,6 +26,9 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
 
 /* Prints `gap`, that sentence and that command, if there are any. Prints nothing in a Compose project. */
 void luck_print(const struct page *page, const struct report *report, const char *gap);
+
+/* Prints how to test a short program, or a user's rule, beyond this one run. luck_print includes this. */
+void luck_print_search(const struct page *page, const struct report *report);
 
 /* Prints only the command, for a full screen. */
 void luck_print_briefly(const struct page *page, const struct report *report);

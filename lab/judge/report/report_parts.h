@@ -18,7 +18,8 @@ const struct verdict *report_find_agreement(const struct report *report);
 /* Appends that verdict as one sentence: the replicas agree, they differ, or the logs cannot tell. */
 void report_describe_answer(const struct report *report, struct buffer *out);
 
-/* Prints that sentence. Returns false, and prints nothing, if there is no such verdict. */
+/* Prints that sentence, or the verdict of the run's level. Returns false, and prints nothing, if there is no
+ * such verdict. */
 bool report_print_answer(struct page *page);
 
 /* Prints the counts, the clients' results and the lab's interventions. */

@@ -2,6 +2,7 @@
  * module drafts the screen in memory, and leaves out more and more until the draft fits. */
 #include "common/base/words.h"
 #include "common/system/terminal.h"
+#include "lab/judge/report/level_verdict.h"
 #include "lab/judge/report/luck.h"
 #include "lab/judge/report/report_parts.h"
 
@@ -31,13 +32,19 @@ struct layout {
 
 /* ---- the counterexample ---- */
 
+static bool is_broken(const struct report *report, enum guarantee guarantee)
+{
+    return level_demands(report, guarantee) &&
+           report->judgement.verdicts[guarantee].outcome == OUTCOME_VIOLATED;
+}
+
 /* True if the explanation tells what a fault did. Delays do not count, because they only make races more
  * likely. */
-static bool shows_fault(const struct judgement *judgement, enum guarantee guarantee)
+static bool shows_fault(const struct report *report, enum guarantee guarantee)
 {
-    const struct verdict *verdict = &judgement->verdicts[guarantee];
+    const struct verdict *verdict = &report->judgement.verdicts[guarantee];
 
-    if (verdict->outcome != OUTCOME_VIOLATED || verdict->is_race) {
+    if (!is_broken(report, guarantee) || verdict->is_race) {
         return false;
     }
     for (size_t i = 0; i < verdict->evidence_count; i++) {
@@ -55,25 +62,25 @@ static bool shows_fault(const struct judgement *judgement, enum guarantee guaran
 /* Returns GUARANTEE_COUNT if none is violated. The effect of a fault comes before a race, which may be
  * chance. The explanation of convergence has both the harm and its cause. In the chat, two primaries are the
  * cause of the other violations. */
-static enum guarantee choose_counterexample(const struct judgement *judgement)
+static enum guarantee choose_counterexample(const struct report *report)
 {
     static const enum guarantee preferred[] = {GUARANTEE_CONVERGENCE, GUARANTEE_TOTAL, GUARANTEE_ONE_PRIMARY};
 
-    if (shows_fault(judgement, GUARANTEE_CONVERGENCE)) {
+    if (shows_fault(report, GUARANTEE_CONVERGENCE)) {
         return GUARANTEE_CONVERGENCE;
     }
-    for (enum guarantee g = judgement->first; g < judgement->end; g++) {
-        if (shows_fault(judgement, g)) {
+    for (enum guarantee g = report->judgement.first; g < report->judgement.end; g++) {
+        if (shows_fault(report, g)) {
             return g;
         }
     }
     for (size_t i = 0; i < COUNT_OF(preferred); i++) {
-        if (judgement->verdicts[preferred[i]].outcome == OUTCOME_VIOLATED) {
+        if (is_broken(report, preferred[i])) {
             return preferred[i];
         }
     }
     enum guarantee first = 0;
-    while (first < GUARANTEE_COUNT && judgement->verdicts[first].outcome != OUTCOME_VIOLATED) {
+    while (first < GUARANTEE_COUNT && !is_broken(report, first)) {
         first++;
     }
     return first;
@@ -154,7 +161,7 @@ static void print_group(struct page *page, enum guarantee first, enum brevity br
 
     for (enum guarantee g = first; g < judgement->end; g++) {
         const struct verdict *other = &judgement->verdicts[g];
-        if (!other->not_applicable && other->outcome == verdict->outcome &&
+        if (level_demands(page->report, g) && other->outcome == verdict->outcome &&
             text_equal(remark, remark_on(page->report, g, brevity, words))) {
             column = print_title(page, g, column);
             is_printed[g] = true;
@@ -180,7 +187,7 @@ static void print_groups(struct page *page, enum brevity brevity)
     for (enum outcome outcome = OUTCOME_HOLDS; outcome <= OUTCOME_UNKNOWN; outcome++) {
         for (enum guarantee g = judgement->first; g < judgement->end; g++) {
             const struct verdict *verdict = &judgement->verdicts[g];
-            if (verdict->outcome == outcome && !verdict->not_applicable && !is_printed[g]) {
+            if (verdict->outcome == outcome && level_demands(page->report, g) && !is_printed[g]) {
                 print_group(page, g, brevity, is_printed);
             }
         }
@@ -197,6 +204,7 @@ static void print_promises(const struct page *page, struct layout layout)
         if (layout.brevity < OMIT_SUMMARY) {
             luck_print_expected(page, page->report, layout.chosen);
         }
+        luck_print_search(page, page->report);
     } else if (layout.brevity < BRIEF_NOTES) {
         luck_print(page, page->report, "");
     } else {
@@ -223,6 +231,7 @@ static void print_screen(struct page *page, struct layout layout)
     } else {
         print_groups(page, brevity);
     }
+    level_print_others(page);
     if (brevity < OMIT_TABLE) {
         report_print_best_table(page, layout.has_explanation ? layout.chosen : GUARANTEE_COUNT,
                                 layout.has_brief_table);
@@ -264,7 +273,7 @@ static size_t count_rows(const struct page *page, struct layout layout)
 
 static struct layout choose_layout(const struct page *page, size_t rows, struct text footer)
 {
-    enum guarantee chosen = choose_counterexample(&page->report->judgement);
+    enum guarantee chosen = choose_counterexample(page->report);
     struct layout layout = {.brevity = OMIT_SUMMARY,
                             .chosen = chosen,
                             .has_explanation = chosen != GUARANTEE_COUNT,

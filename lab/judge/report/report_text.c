@@ -2,6 +2,7 @@
 #include "common/base/words.h"
 #include "common/system/clock.h"
 #include "lab/judge/history/sentence.h"
+#include "lab/judge/report/level_verdict.h"
 #include "lab/judge/report/luck.h"
 #include "lab/judge/report/report_parts.h"
 
@@ -289,7 +290,9 @@ void report_print_subject(struct page *page)
 void report_print_outage(struct page *page)
 {
     buffer_clear(&page->scratch);
-    if (outage_describe(&page->report->history, &page->report->judgement.clients.outage, &page->scratch)) {
+    /* A level's verdict says whether the service must go on. */
+    if (level_of(page->report) == nullptr &&
+        outage_describe(&page->report->history, &page->report->judgement.clients.outage, &page->scratch)) {
         page_print(page, STYLE_BAD, "  ! ");
         page_set_style(page, STYLE_STRONG);
         page_print_line(page, buffer_text(&page->scratch), 4, 4);
@@ -351,6 +354,10 @@ bool report_print_answer(struct page *page)
 {
     struct buffer *line = &page->scratch;
 
+    if (level_of(page->report) != nullptr) {
+        level_print_verdict(page);
+        return true;
+    }
     if (report_find_agreement(page->report) == nullptr) {
         return false;
     }
@@ -412,13 +419,13 @@ void report_print_verdicts(struct page *page)
     size_t width = 0;                                        /* the longest title, plus a space */
 
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
-        if (!judgement->verdicts[g].not_applicable) {
+        if (level_demands(page->report, g)) {
             width = MAX(width, text_width(text_of(guarantee_title(g))) + 1);
         }
     }
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
         const struct verdict *verdict = &judgement->verdicts[g];
-        if (verdict->not_applicable) {
+        if (!level_demands(page->report, g)) {
             continue;
         }
         page_print_padded(page, "", sign_end - text_width(text_of(verdict_sign(verdict))));
@@ -444,12 +451,14 @@ static void print_proofs(struct page *page)
     const struct judgement *judgement = &page->report->judgement;
 
     for (enum guarantee g = judgement->first; g < judgement->end; g++) {
-        if (judgement->verdicts[g].outcome == OUTCOME_VIOLATED) {
+        if (judgement->verdicts[g].outcome == OUTCOME_VIOLATED && level_demands(page->report, g)) {
             fputc('\n', page->out);
             report_print_counterexample(page, g);
         }
     }
-    report_print_tables(page);
+    if (level_of(page->report) == nullptr || level_demands(page->report, GUARANTEE_TOTAL)) {
+        report_print_tables(page); /* they show where the replicas differ */
+    }
 }
 
 void report_text(const struct report *report, FILE *out, bool colour)
@@ -464,13 +473,14 @@ void report_text(const struct report *report, FILE *out, bool colour)
     fputc('\n', out);
     report_print_subject(&page);
     report_print_outage(&page);
-    if (is_terminal) {
+    if (is_terminal || level_of(report) != nullptr) {
         report_print_answer(&page);
     }
     report_print_summary(&page, false);
     fputc('\n', out);
     report_print_problems(&page, HISTORY_PROBLEMS_MAX);
     report_print_verdicts(&page);
+    level_print_others(&page);
     luck_print(&page, report, "\n");
     if (!is_terminal) {
         print_proofs(&page);

@@ -3,6 +3,7 @@
 #include "common/base/words.h"
 #include "common/config.h"
 #include "common/log/group_folder.h"
+#include "common/system/program.h"
 #include "common/system/terminal.h"
 #include "lab/base/plan/fault_defaults.h"
 #include "lab/base/plan/run_description.h"
@@ -249,6 +250,12 @@ static const struct option_kind kinds[] = {
      read_number, FIELD(run.brokers), 1, RUN_BROKERS_MAX},
     {"short", "", "run play demo", FOR_ALL,
      N_("compile and run the part's short.c, and not its full program"), nullptr, FIELD(run.is_short)},
+    {"level", "NAME", "run", FOR_ALL,
+     N_("judge a short program at one level: order, reliable, fifo, causal or takeover"), read_text,
+     FIELD(level)},
+    {"patience", "SECONDS", "run", FOR_ALL,
+     N_("wait this long for a missing delivery of a short program, or of your rule (3)"), read_number,
+     FIELD(run.patience_s), 1, RUN_PATIENCE_MAX_S},
     {"rule", "FILE", "play", FOR_ALL, N_("a copy of short.c"), read_text, FIELD(run.rule)},
     {"rule", "FILE", "demo", FOR_ALL, N_("a copy of short.c, for the first PART"), read_text,
      FIELD(run.rule)},
@@ -365,12 +372,13 @@ void lab_print_entry(const char *term, const char *description, size_t column, F
     fputc('\n', out);
 }
 
-void lab_options_print(const char *command, FILE *out)
+void lab_options_print(const char *command, const char *names, FILE *out)
 {
     char term[40];
 
     for (size_t i = 0; i < KIND_COUNT; i++) {
-        if (text_is_one_of(text_of(command), kinds[i].commands)) {
+        bool is_wanted = names == nullptr || text_is_one_of(text_of(kinds[i].name), names);
+        if (is_wanted && text_is_one_of(text_of(command), kinds[i].commands)) {
             snprintf(term, sizeof term, "  --%s %s  ", kinds[i].name, kinds[i].value);
             lab_print_entry(term, _(kinds[i].help), HELP_COLUMN, out);
         }
@@ -420,20 +428,22 @@ static void list_options(const struct lab_options *options, struct option *list)
             *list++ = (struct option){.name = kinds[i].name, .has_arg = optional_argument, .val = '?'};
         }
     }
-    *list = (struct option){"help", no_argument, nullptr, 'h'};
+    *list++ = (struct option){"help", no_argument, nullptr, 'h'};
+    *list = (struct option){"help-all", no_argument, nullptr, 'H'};
 }
 
 /* Leaves optind at the first argument that is not an option. */
 static int read_options(struct lab_options *options, int argc, char **argv, struct error *error)
 {
-    struct option long_options[KIND_COUNT + 2] = {};
+    struct option long_options[KIND_COUNT + 3] = {};
     int found;
 
     list_options(options, long_options);
     opterr = 0; /* this function reports errors, in the user's language */
     while ((found = getopt_long(argc, argv, "h", long_options, nullptr)) != -1) {
-        if (found == 'h') {
+        if (found == 'h' || found == 'H') {
             options->help = true;
+            options->help_all = found == 'H';
             return 0;
         }
         if (found < FIRST_KIND) {
@@ -475,7 +485,7 @@ static bool is_short_option(const struct lab_options *options, const struct part
     }
     return !part_is_chat(plan) &&
            text_is_one_of(word, "writers ops keys rate write delay loss reorder seed kill restart-after "
-                                "pause partition for again expect all json shiviz");
+                                "pause partition for again expect all json shiviz level patience");
 }
 
 /* Refuses a command or an option that the part's short program cannot honour. */
@@ -534,7 +544,7 @@ static void warn_if_ignored(const struct lab_options *options, const struct opti
         return;
     }
     if (!is_command(options, "demo") && !is_in_scope(kind->scope, part_plan_find(run->part))) {
-        fprintf(stderr, _("lab: --%s has no effect on %s: see lab %s --help\n"), name, run->part,
+        fprintf(stderr, _("lab: --%s has no effect on %s: see lab %s --help-all\n"), name, run->part,
                 options->command);
     } else if (is_demo_of_parts(options) &&
                !text_is_one_of(text_of(name), "out json allow-slow nodes program")) {
@@ -547,9 +557,13 @@ static void warn_if_ignored(const struct lab_options *options, const struct opti
     } else if (strcmp(name, "intro") == 0 && options->json) {
         fprintf(stderr, _("lab: --%s has no effect with %s\n"), name, "--json");
     } else if (options->again != nullptr &&
-               !text_is_one_of(text_of(name),
-                               "again out short rule program all json shiviz expect restart-after")) {
+               !text_is_one_of(
+                   text_of(name),
+                   "again out short rule program all json shiviz expect restart-after patience")) {
         fprintf(stderr, _("lab: --%s has no effect with %s\n"), name, "--again");
+    } else if (strcmp(name, "patience") == 0 && !run->is_short && run->rule == nullptr &&
+               run->program_count == 0) {
+        fprintf(stderr, _("lab: --%s has no effect without %s\n"), name, "--short, --rule, --program");
     } else if (strcmp(name, "brokers") == 0 && config_text("AMQP_URL", nullptr) != nullptr) {
         fprintf(stderr, _("lab: --%s has no effect with %s\n"), name, "AMQP_URL");
     } else if (strcmp(name, "restart-after") == 0 && !schedule_has(&run->schedule, SCHEDULE_KILL)) {
@@ -686,6 +700,63 @@ static int complete_run(struct lab_options *options, const char *part, struct er
     return 0;
 }
 
+/* Names the `lab try` that has this level. Returns ERROR_CONFIG. */
+static int refuse_level(const struct lab_options *options, struct error *error)
+{
+    struct buffer names = {};
+    struct buffer command = {};
+
+    buffer_add_format(&command, "%s try", program_command());
+    program_choice_add_words(&options->program, true, &command);
+    buffer_add_string(&command, " --level ");
+    argument_quote(options->level, &command);
+    if (run_level_add_names(options->program.plan->name, &names) > 0) {
+        error_set(error, ERROR_CONFIG, "lab run takes only --level %s. For any other level, type: %s",
+                  buffer_string(&names), buffer_string(&command));
+    } else {
+        error_set(error, ERROR_CONFIG, "lab run takes no --level for this part. Type: %s",
+                  buffer_string(&command));
+    }
+    buffer_free(&names);
+    buffer_free(&command);
+    return ERROR_CONFIG;
+}
+
+/* Reads a value as if the user had given it, unless they have given that option. `value` may be nullptr. */
+static int suggest(struct lab_options *options, const char *name, const char *value, struct error *error)
+{
+    for (const struct option_kind *kind = kinds; kind < kinds + KIND_COUNT; kind++) {
+        if (value != nullptr && strcmp(kind->name, name) == 0 && is_command(options, kind->commands) &&
+            !lab_options_has(options, name)) {
+            return kind->read((char *)options + kind->offset, kind, value, error);
+        }
+    }
+    return 0;
+}
+
+/* Gives the run the workload and the faults of its level. */
+static int stage_level(struct lab_options *options, struct error *error)
+{
+    const struct run_level *level = run_level_find(options->program.plan->name, text_of(options->level));
+
+    if (level == nullptr) {
+        return refuse_level(options, error);
+    }
+    if (lab_options_has(options, "expect")) {
+        return error_set(error, ERROR_CONFIG, "--level already chooses the guarantees: leave out --expect");
+    }
+    options->run.level = level;
+    options->run.races |= level->races;
+    if (suggest(options, "ops", STRING_OF("%u", level->operations), error) != 0 ||
+        suggest(options, "rate", STRING_OF("%u", level->rate), error) != 0 ||
+        suggest(options, "delay", level->delay, error) != 0 ||
+        suggest(options, "loss", level->loss, error) != 0 ||
+        suggest(options, "duplicate", level->duplicate, error) != 0) {
+        return ERROR_CONFIG;
+    }
+    return suggest(options, "kill", level->is_takeover ? "leader@1s" : nullptr, error);
+}
+
 /* Finds the program that `run` or `play` means. The --rule of `play` is always a short program. */
 static int complete_program(struct lab_options *options, struct error *error)
 {
@@ -694,7 +765,8 @@ static int complete_program(struct lab_options *options, struct error *error)
     bool plays_file = is_command(options, "play") && run->rule != nullptr;
     const struct program_request request = {options->files[0], run->rule,
                                             .has_command = run->program_count > 0,
-                                            .wants_short = run->is_short || plays_file};
+                                            .wants_short =
+                                                run->is_short || plays_file || options->level != nullptr};
     bool is_found = options->file_count <= 1 && program_choose(request, choice);
 
     if (!is_found && options->file_count == 1) {
@@ -707,10 +779,13 @@ static int complete_program(struct lab_options *options, struct error *error)
     }
     run->is_short = choice->is_short;
     run->rule = program_choice_file(choice);
+    if (options->level != nullptr && stage_level(options, error) != 0) {
+        return ERROR_CONFIG;
+    }
     return complete_run(options, choice->plan->name, error);
 }
 
-/* Loads the options of an earlier run, except --out, --rule and --program. */
+/* Loads the options of an earlier run, except --out, --rule, --program and --patience. */
 static int complete_again(struct lab_options *options, int count, struct error *error)
 {
     struct run_options *run = &options->run;
@@ -729,6 +804,7 @@ static int complete_again(struct lab_options *options, int count, struct error *
     memcpy(run->programs, given.programs, sizeof given.programs);
     run->program_count = given.program_count;
     run->rule = given.rule;
+    run->patience_s = given.patience_s;
     /* A run from before 2.0.0 names no quorum, and the default was then none. */
     run->quorum = config_text("QUORUM", run->quorum != nullptr ? run->quorum : "none");
     run->showed_own_rule = false; /* the user may have undone the edit */

@@ -20,10 +20,10 @@
 struct lab_options {
     const char *command;
     char **argv; /* the whole command line, from the command's name on */
-    bool help, json, colour, prints_all;
-    const char *shiviz, *lines, *again; /* nullptr if not given */
-    bool expected[GUARANTEE_COUNT];     /* --expect */
-    const char *killed[KILLED_MAX + 1]; /* ends with nullptr */
+    bool help, help_all, json, colour, prints_all;
+    const char *shiviz, *lines, *again, *level; /* nullptr if not given */
+    bool expected[GUARANTEE_COUNT];             /* --expect */
+    const char *killed[KILLED_MAX + 1];         /* ends with nullptr */
     struct run_options run;
     struct program_choice program; /* of `run` and `play`; `run.rule` may point into it */
     struct demo_sizes sizes;
@@ -56,8 +56,8 @@ bool lab_options_warn_of_program(const struct lab_options *options, const char *
 /* Prints an error, and returns EXIT_CANNOT_TELL. */
 int lab_refuse(const struct error *error);
 
-/* Lists the options of a command, for --help. */
-void lab_options_print(const char *command, FILE *out);
+/* Lists the options of a command, for its help. `names` chooses some of them; nullptr: all. */
+void lab_options_print(const char *command, const char *names, FILE *out);
 
 /* Prints a term and, from `column` on, its description, in lines of 80 columns. */
 void lab_print_entry(const char *term, const char *description, size_t column, FILE *out);

@@ -9,8 +9,10 @@
 #include "common/memory.h"
 #include "common/net/faults/fault_link.h"
 #include "common/short/lab_network.h"
+#include "common/system/clock.h"
 #include "lab/base/plan/short_program.h"
 #include "lab/try/harness/crash_report.h"
+#include "lab/try/short_group/punctuality.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -21,6 +23,7 @@
 /* A command names only the node at which it was typed. The network must know the process that has sent it. */
 #define SENDER_FIELD "lab_sender"
 #define QUEUE_FIELD  "lab_queue" /* a datagram has none */
+#define SENT_FIELD   "lab_sent_ms"
 
 #define BUSY_SECONDS 2 /* of CPU time without a return to the event loop */
 
@@ -28,6 +31,7 @@
 struct parcel {
     struct message message;
     void (*handler)(cJSON *);
+    uint64_t sent_ms;
     bool is_logged; /* the messages of Paxos are not: they would make its log ten times as long */
     char json[];    /* the texts of `message` follow it */
 };
@@ -224,6 +228,7 @@ static char *encode(const cJSON *message)
         log_control(message);
     }
     cJSON_AddStringToObject(copy, SENDER_FIELD, own_log.options.node);
+    cJSON_AddNumberToObject(copy, SENT_FIELD, (double)clock_monotonic_ms());
     if (next_queue != nullptr) {
         cJSON_AddStringToObject(copy, QUEUE_FIELD, next_queue);
         next_queue = nullptr;
@@ -239,15 +244,18 @@ static void carry(cJSON *message, void (*handler)(cJSON *))
 {
     cJSON *name = cJSON_DetachItemFromObjectCaseSensitive(message, SENDER_FIELD);
     cJSON *queue = cJSON_DetachItemFromObjectCaseSensitive(message, QUEUE_FIELD);
+    cJSON *sent = cJSON_DetachItemFromObjectCaseSensitive(message, SENT_FIELD);
     struct text sender = text_of(cJSON_IsString(name) ? name->valuestring : "unknown");
     struct parcel *parcel = parcel_new(message, sender, text_of(cJSON_GetStringValue(queue)));
 
     parcel->handler = handler;
+    parcel->sent_ms = cJSON_IsNumber(sent) ? (uint64_t)sent->valuedouble : clock_monotonic_ms();
     network.transport = queue != nullptr ? FAULT_STREAMS : FAULT_DATAGRAMS;
     fault_link_receive(&network, sender, &parcel->message, (struct receipt){});
     message_unref(&parcel->message);
     cJSON_Delete(name);
     cJSON_Delete(queue);
+    cJSON_Delete(sent);
     cJSON_Delete(message);
 }
 
@@ -264,6 +272,7 @@ static void dispatch(uv_idle_t *idle)
         uv_idle_stop(idle);
     }
     trigger(nullptr, nullptr);
+    punctuality_note_arrival(parcel->sent_ms);
     if (parcel->is_logged) {
         event_receive(&own_log, &parcel->message);
     }
@@ -342,6 +351,7 @@ static void start(const char *name, const char *role)
         exit(EXIT_FAILURE);
     }
     log_flush(&own_log); /* a repair may deliver what it has saved before the loop runs */
+    punctuality_watch(&own_log);
     uv_idle_init(uv_default_loop(), &dispatcher);
     uv_prepare_init(uv_default_loop(), &preparer);
     uv_prepare_start(&preparer, before_waiting);

@@ -2,7 +2,9 @@
 # both have a log_open. The compiler itself calls those that remain.
 short_network := $(OUT)/short-network.o
 
-$(short_network): $(call objects,lab/try/short_group/network.c lab/try/harness/crash_report.c) $(net_library) $(core_library)
+short_network_sources := $(addprefix lab/try/,short_group/network.c short_group/punctuality.c harness/crash_report.c)
+
+$(short_network): $(call objects,$(short_network_sources)) $(net_library) $(core_library)
 	$(call say,LINK,$@)
 	$(Q)ld -r -o $@ $^ && objcopy --strip-debug --wildcard --keep-global-symbol='__ubsan_handle_*' $@
 
