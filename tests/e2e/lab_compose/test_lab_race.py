@@ -52,7 +52,7 @@ def test_the_nodes_of_parte1_disagree_each_time_and_the_network_is_restored():
             assert "FIFO" not in screen.text, "a guarantee that held by luck is shown"
 
         def delays(node):
-            return [event["delay_ms"] for event in node.events("fault") if event["fault"] == "settings"]
+            return [event["delay_range_ms"] for event in node.events("fault") if event["fault"] == "settings"]
 
         expected = ["0-1"] + ["0-0", "0-0", "0-0", "0-1"] * 3
         wait_until(lambda: all(delays(node) == expected for node in group.nodes), "the restored network")

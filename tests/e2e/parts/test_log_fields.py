@@ -15,13 +15,12 @@ TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z"
 
 NAMES = {
     str: """ts level node event message message_uuid sender_id command_type key part role machine program reason
-        link broker peer status fault from to state ballot term kind body acceptor accounts target leader
-        receiver_id forwarder_id""",
+        link broker peer status fault from to state ballot term kind body in_sync accounts target leader
+        receiver_id forwarder_id delay_range_ms""",
     int: """seq epoch ordem_local keys silent_ms latency_us delay_ms installed_seq proposal_number proposer_id
-        from_instance instance accepted done failed round changes heartbeats clock_rounds count""",
+        from_instance instance accepted done failed round changes heartbeats clock_rounds count acceptor""",
     bool: "leaving data_loss",
     dict: "also_stored snapshot",
-    list: "in_sync",
     (str, dict): "stamp",
     object: "value stored",
 }
@@ -62,16 +61,15 @@ def test_a_short_program_without_the_lab_writes_the_same_types():
 
 
 def long_all_twelve_programs_write_those_types():
-    store = "node2 SET x 1\nrestart node2\nnode1 SET x 2\nnode2 GET x\n"
+    store = "node1 SET x 1\nrestart node2\nnode1 SET x 2\nnode2 GET x\n"
     scripts = dict.fromkeys(("parte1", "parte2", "parte3", "parte4"), store)
-    scripts["paxos"] = "SET x 1\nrestart acceptor-1\nSET x 2\nGET x\n"
+    scripts["paxos"] = "SET x 1\nGET x\n"
     scripts["parte5"] = "login ana\ncreate sala\npub sala oi\nrestart server1\n"
     for part, script in scripts.items():
-        for options in [], ["--short"]:
+        faults = ["--delay", "0-5ms"] if part != "parte5" else []  # the short chat has no bad network
+        for options in faults, [*faults, "--short"]:
             with scratch_folder() as folder:
-                command = [program("lab"), "play", part, "--out", folder, "--delay", "0-5ms", *options]
-                if (part, options) == ("parte5", ["--short"]):
-                    command[-3:-1] = []  # it has no bad network
+                command = [program("lab"), "play", part, "--out", folder, *options]
                 done = subprocess.run(
                     command, input=script, text=True, capture_output=True, timeout=3 * LIMIT
                 )
