@@ -4,7 +4,8 @@
  * The rule: if two lists differ by one server, any majorities of the two share a server (Ongaro 2014,
  * "Consensus: bridging theory and practice"). So a server stores its list, and does not start with one that
  * lacks two of those names. It replaces the stored list only when a change has been committed under the new
- * one. A majority of the new list then has every acknowledged write, and the next server may leave.
+ * one, by servers that all have it. A majority of the new list then has every acknowledged write, and the
+ * next server may leave.
  *
  * A server whose list has grown recovers first (replication_recovery.c). The added servers may have outdated
  * folders, and the others may have continued with an even shorter list.

@@ -88,27 +88,37 @@ static void watch_recovery(struct server *server, uint64_t passed_ms)
     }
 }
 
-/* Prepares the refusal for clients if a majority is running, but one of its servers cannot recover. */
+/* Returns the servers that keep this one or a peer from recovering. */
+static uint64_t recovery_misses(const struct server *server, unsigned number)
+{
+    return number == server->self ? server_recovery_misses(server)
+                                  : server->replicated->links[number].waits_for;
+}
+
+/* Prepares the refusal for clients while a running server cannot recover. */
 static void explain_recovery(struct server *server)
 {
     struct replicated_state *state = server->replicated;
     uint64_t running = server_describe_links(server).in_touch | SERVER_BIT(server->self);
+    struct buffer names = {};
+    const char *waiting = nullptr;
 
-    state->recovery_refusal[0] = '\0';
-    for (unsigned number = 1; number <= server->members.count; number++) {
-        uint64_t missing =
-            number == server->self ? server_recovery_misses(server) : state->links[number].waits_for;
-        if ((running & SERVER_BIT(number)) && missing != 0 &&
-            replication_is_quorum(&server->replication, running)) {
-            struct buffer names = {};
-            add_names(server, missing, &names);
-            snprintf(state->recovery_refusal, sizeof state->recovery_refusal, CHAT_RECOVERING,
-                     server->members.items[number].name, buffer_string(&names));
-            text_make_printable(state->recovery_refusal); /* a name may have been cut */
-            buffer_free(&names);
-            return;
+    for (unsigned number = 1; number <= server->members.count && names.length == 0; number++) {
+        if (running & SERVER_BIT(number)) {
+            waiting = server->members.items[number].name;
+            add_names(server, recovery_misses(server, number), &names);
         }
     }
+    if (names.length == 0) {
+        state->recovery_refusal[0] = '\0';
+    } else if (replication_is_quorum(&server->replication, running)) {
+        snprintf(state->recovery_refusal, sizeof state->recovery_refusal, CHAT_RECOVERING, waiting,
+                 buffer_string(&names));
+        text_make_printable(state->recovery_refusal); /* a name may have been cut */
+    } else {
+        text_copy(state->recovery_refusal, sizeof state->recovery_refusal, text_of(CHAT_NO_MAJORITY));
+    }
+    buffer_free(&names);
 }
 
 /* A mute server neither asks nor listens. A backup misses its primary a little before the election does, so

@@ -79,7 +79,7 @@ struct replicated_state {
 
     uint64_t recovery_wait_ms;  /* how long this recovering backup has had no primary */
     uint64_t recovery_reported; /* the set of peers for which the log says that it waits */
-    char recovery_refusal[300]; /* names a running server that cannot recover; or "" */
+    char recovery_refusal[300]; /* for clients, while a running server cannot recover; else "" */
 
     struct own_address address; /* this server's entry in SERVERS; watched only if peers connect to it */
     struct identity identities[SERVERS_MAX + 1]; /* by number, including this server's */

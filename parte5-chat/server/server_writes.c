@@ -118,7 +118,9 @@ void server_answer_write(struct server *server, struct change *change)
         answer.after_id = id_before_change(&server->chat, change);
     }
     server_send(server, &server->clients, pending->frames, pending->count, &answer, CHAT_ANSWER);
-    server_depends_on(server, change->seq);
+    if (store_has_promised(&server->store)) { /* else an OK must also wait for a new SERVERS (membership.c) */
+        server_depends_on(server, change->seq);
+    }
     forget_pending(server, pending);
 }
 

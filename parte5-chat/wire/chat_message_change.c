@@ -194,6 +194,7 @@ struct chat_message message_from_replication(const struct replication_message *s
     } else if (source->type == MESSAGE_ACK) {
         message.status = STATUS_OK;
         message.ack_ms = source->ack.sent_ms;
+        message.list_digest = source->ack.list_digest;
     } else if (source->type == MESSAGE_PING) {
         message.committed = source->ping.committed;
         message.counted = source->ping.gets_changes;
@@ -231,7 +232,7 @@ bool replication_from_message(const struct chat_message *message, struct replica
         result->changes = (struct changes_fields){message->changes, message->after_seq, message->after_epoch,
                                                   message->whole, message->lacked_seq};
     } else if (type == MESSAGE_ACK) {
-        result->ack.sent_ms = message->ack_ms;
+        result->ack = (struct ack_fields){message->ack_ms, message->list_digest};
     } else if (type == MESSAGE_PING) {
         result->ping =
             (struct ping_fields){message->committed, message->counted, message->ack_ms, message->list_digest};

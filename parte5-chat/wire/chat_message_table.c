@@ -147,7 +147,7 @@ __attribute__((always_inline)) static inline struct service define_service(enum 
         return (struct service){"replicate_fetch", .request = REPLICATION};
     case SERVICE_REPLICATE_ACK:
         return (struct service){"replicate_ack", .request = REPLICATION | BIT(STATUS),
-                                .request_optional = BIT(SAID)};
+                                .request_optional = BIT(SAID) | BIT(LIST_DIGEST)};
     case SERVICE_REPLICATE_REFUSE:
         return (struct service){"replicate_refuse", .request = REPLICATION};
     case SERVICE_REPLICATE_PING:

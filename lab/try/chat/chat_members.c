@@ -412,6 +412,7 @@ static void start_replication(struct chat_world *world, struct chat_server *serv
         options.idle_set = server->folder.idle_set;
         memcpy(options.generations, server->folder.generations, sizeof options.generations);
         options.membership = compare_members(world, server);
+        options.list_digest = (int64_t)world->listed;
     }
     chat_free(&server->chat);
     for (size_t i = 0; i < server->folder.changes.count; i++) {

@@ -47,10 +47,9 @@ def wait_for_refusal(client, words):
     wait_until(is_refused, words)
 
 
-def recover_in(chat, number, **settings):
-    """Starts the server in an empty folder, and waits for the end of its recovery."""
-    chat.start_server(number, **settings)
-    wait_until(Path(settings["DATA_DIR"], "epoch.json").exists, chat.servers[number].events)
+def wait_for_promise(folder):
+    """A server that has started in an empty folder stores this file at the end of its recovery."""
+    wait_until(Path(folder, "epoch.json").exists, f"epoch.json in {folder}")
 
 
 def restart_with(chat, count, *numbers):
@@ -67,6 +66,8 @@ def restart_with(chat, count, *numbers):
 
 def post_without_server3(chat, client):
     """Afterwards, all servers are down."""
+    for number in chat.servers:
+        wait_for_promise(folder_of(chat, number))
     create_ana_and_geral(client)
     chat.kill(3)
     post(client, "at server1 and server2")
@@ -110,11 +111,12 @@ def test_a_primary_that_has_lost_its_folder_waits_for_the_server_with_the_last_p
 def test_an_old_copy_without_its_epoch_loses_no_post():
     """operating.md restores a folder in this way."""
     with Chat() as chat, chat.client() as client:
+        wait_for_promise(folder_of(chat, 2))
         copy = shutil.copytree(folder_of(chat, 2), Path(chat.folder, "copy"))
         post_without_server3(chat, client)
         shutil.rmtree(folder_of(chat, 2))
         copy.rename(folder_of(chat, 2))
-        (folder_of(chat, 2) / "epoch.json").unlink(missing_ok=True)
+        (folder_of(chat, 2) / "epoch.json").unlink()
 
         chat.start_server(2)
         chat.start_server(3)
@@ -143,8 +145,10 @@ def long_an_empty_server_does_not_stop_a_majority_that_serves():
 
 def test_a_server_that_returns_to_an_earlier_folder_recovers_again():
     with Chat() as chat, chat.client() as client:
+        wait_for_promise(folder_of(chat, 2))
         chat.kill(2)
-        recover_in(chat, 2, DATA_DIR=f"{chat.folder}/elsewhere")
+        chat.start_server(2, DATA_DIR=f"{chat.folder}/elsewhere")
+        wait_for_promise(f"{chat.folder}/elsewhere")
         post_without_server3(chat, client)
 
         chat.start_server(2)
@@ -176,7 +180,7 @@ def test_a_shorter_list_counts_only_after_a_post():
     with Chat() as chat, chat.client() as client:
         post_without_server3(chat, client)
         restart_with(chat, 1, 1)
-        chat.servers[1].expect_refusal("remove one server at a time, and post in between")
+        chat.servers[1].expect_refusal("one server at a time, at all servers, and post in between")
         restart_with(chat, 2, 1)
         wait_until_it_waits(chat.servers[1], "server2")
         restart_with(chat, 1, 1)
@@ -187,6 +191,18 @@ def test_a_shorter_list_counts_only_after_a_post():
         restart_with(chat, 1, 1)
         post_when_possible(client, "with 1")
         assert posts_in(chat.data(1)) == ["at server1 and server2", "with 2", "with 1"]
+
+
+def test_a_shorter_list_does_not_count_while_the_other_servers_have_the_old_one():
+    with Chat() as chat, chat.client() as client:
+        create_ana_and_geral(client)
+        chat.kill(3)
+        chat.servers[1].kill()
+        chat.start_server(1, SERVERS=addresses_of(chat.held[:2]))
+        wait_until(chat.servers[1].leads, chat.servers[1].events)
+        post_when_possible(client, "with 2")
+        restart_with(chat, 1, 1)
+        chat.servers[1].expect_refusal("SERVERS lacks more than one of them")
 
 
 def long_servers_that_were_removed_wait_for_the_one_that_has_continued_alone():
@@ -352,6 +368,7 @@ def test_no_refused_start_changes_a_file_and_the_right_start_has_all_posts():
 def test_a_folder_without_names_gets_none_from_a_refused_start():
     """Version 2.0.0 stored only the epoch."""
     with Chat(2, ACCOUNTS="passwords", JWT_SECRET=SECRET) as chat:
+        wait_for_promise(folder_of(chat, 2))
         chat.kill(2)
         promise = folder_of(chat, 2) / "epoch.json"
         promise.write_text(json.dumps({"epoch": json.loads(promise.read_text())["epoch"]}))

@@ -97,6 +97,8 @@ parte5-chat/rules/replication.h)
     sed -i -E '1s,^,#include "parte5-chat/rules/membership.h"\n,
         /^enum replication_action_type \{/,/^\};/ s/\bREPLICATION_SEND,/& REPLICATION_GENERATION, REPLICATION_MEMBERSHIP,/' "$file"
     add_member ping_fields list_digest 'int64_t list_digest'
+    add_member ack_fields list_digest 'int64_t list_digest'
+    add_member replication_member has_other_list 'bool has_other_list'
     add_member replication_message receiver_generation 'int64_t generation, receiver_generation'
     add_member replication_action generation 'int64_t generation'
     add_member replication_options membership \

@@ -74,7 +74,7 @@ static void a_backup_stores_its_list_only_after_a_commit_under_that_list(void **
     assert_int_equal(count_actions(f, REPLICATION_MEMBERSHIP), 1);
 }
 
-static void a_primary_with_a_new_list_skips_an_epoch_and_stores_the_list_at_its_first_commit(void **state)
+static void a_primary_with_a_new_list_skips_an_epoch_and_stores_the_list_once_all_have_it(void **state)
 {
     struct fixture *f = *state;
     const int64_t elected = EPOCH + 2 * EPOCHS_APART;
@@ -89,9 +89,16 @@ static void a_primary_with_a_new_list_skips_an_epoch_and_stores_the_list_at_its_
     assert_int_equal(chat_last_epoch(&f->chat), epoch);
     assert_int_equal(count_actions(f, REPLICATION_MEMBERSHIP), 0);
 
-    receive(f, (struct replication_message){MESSAGE_ACK, 2, epoch, 2, epoch});
-    receive(f, (struct replication_message){MESSAGE_ACK, 3, epoch, 2, epoch});
-    assert_int_equal(count_actions(f, REPLICATION_MEMBERSHIP), 1);
+    for (int64_t seq = 2; seq <= 3; seq++) { /* at first, server3 still has another list */
+        int64_t digest_of_3 = seq == 2 ? DIGEST + 1 : DIGEST;
+        receive(f,
+                (struct replication_message){MESSAGE_ACK, 2, epoch, seq, epoch, .ack.list_digest = DIGEST});
+        receive(f, (struct replication_message){MESSAGE_ACK, 3, epoch, seq, epoch,
+                                                .ack.list_digest = digest_of_3});
+        assert_int_equal(f->replication.committed, seq);
+        assert_int_equal(count_actions(f, REPLICATION_MEMBERSHIP), seq == 3);
+        assert_int_equal(submit(f, (unsigned)seq), 0);
+    }
 }
 
 /* Its next start may have the earlier list again, and then needs no recovery. */
@@ -156,7 +163,7 @@ static void a_superseded_server_counts_once_all_peers_have_stored_its_next_gener
 
 UNIT_MAIN(cmocka_unit_test(a_list_may_lose_one_server_and_gain_any),
           REPLICATION_TEST(a_backup_stores_its_list_only_after_a_commit_under_that_list),
-          REPLICATION_TEST(a_primary_with_a_new_list_skips_an_epoch_and_stores_the_list_at_its_first_commit),
+          REPLICATION_TEST(a_primary_with_a_new_list_skips_an_epoch_and_stores_the_list_once_all_have_it),
           REPLICATION_TEST(a_server_whose_list_has_grown_recovers_and_still_stores_its_promises),
           REPLICATION_TEST(a_superseded_folder_gets_no_answer_and_begins_no_epoch),
           REPLICATION_TEST(a_superseded_server_counts_once_all_peers_have_stored_its_next_generation))
