@@ -40,7 +40,8 @@ def apply_diff(path, diff):
 
 
 def without_docker(command):
-    return f"cd {os.path.dirname(SOURCE)} && {command.replace(CORE, '../../build/lab')}"
+    """As in the container, the lab runs in the repository root. So no screen has the test's own path."""
+    return re.sub(rf"{CORE} (\w+)", rf"build/lab \1 {os.path.dirname(SOURCE)}", command)
 
 
 def screen_of(command, folder, locale):
