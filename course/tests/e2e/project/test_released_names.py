@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The names in the manual of the last release stay: those of levels, guarantees, columns of grades and keys of JSON.
+"""The names in the last release's manual stay: levels, guarantees, columns of grades and keys of JSON.
 
 Scripts and points files use them. course/tests/released/names.txt lists them, in lines such as
 "guarantees of raft at elects: elects no-error". To list the names of a new release, run this at its commit,
