@@ -165,15 +165,22 @@ def start_afresh_beside(cluster, kept):
     assert ballot_of(proposer) is None and kept.is_up()
 
 
-def test_no_new_cluster_starts_beside_a_learner_or_store_that_starts_with_data():
-    for role in "learner", "store":
-        with used_cluster("kept", 1) as cluster:
-            start_afresh_beside(cluster, cluster.members[role][1])
-            for acceptor in cluster.acceptors:
-                acceptor.stop()
-                shutil.rmtree(acceptor.folder)
-                shutil.move(acceptor.folder + "-away", acceptor.folder)
-            assert cluster.start().read("x")["value"] == "kept"
+def check_data_is_kept_at(role):
+    with used_cluster("kept", 1) as cluster:
+        start_afresh_beside(cluster, cluster.members[role][1])
+        for acceptor in cluster.acceptors:
+            acceptor.stop()
+            shutil.rmtree(acceptor.folder)
+            shutil.move(acceptor.folder + "-away", acceptor.folder)
+        assert cluster.start().read("x")["value"] == "kept"
+
+
+def test_no_new_cluster_starts_beside_a_learner_that_starts_with_data():
+    check_data_is_kept_at("learner")
+
+
+def long_no_new_cluster_starts_beside_a_store_that_starts_with_data():
+    check_data_is_kept_at("store")
 
 
 def test_a_new_cluster_starts_once_that_learner_has_a_new_folder():

@@ -392,9 +392,10 @@ def check(row: Slip) -> None:
         assert group.keys() == keys | {"third"}
 
 
-def check_all(system: str) -> None:
+def check_all(system: str, foreign: bool = False) -> None:
+    """The rows with another group's folder run apart, because each needs a second group."""
     for row in SLIPS:
-        if row.member.startswith(system):
+        if row.member.startswith(system) and (row.slip == FOREIGN) == foreign:
             try:
                 check(row)
             except AssertionError as error:
@@ -429,6 +430,10 @@ def test_no_slip_at_a_store_of_paxos_loses_a_write() -> None:
 
 def test_no_slip_at_a_server_of_the_chat_loses_a_write() -> None:
     check_all("chat server")
+
+
+def long_no_folder_of_another_group_loses_a_write() -> None:
+    check_all("", foreign=True)
 
 
 def long_no_slip_at_a_server_on_the_chats_volume_loses_a_write() -> None:
