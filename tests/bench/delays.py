@@ -124,8 +124,10 @@ class Group:
         url = urllib.parse.urlsplit(broker.url)
         slow_url = broker.url.replace(f"{url.hostname}:{url.port}", self.links.relay_stream(url.port))
         ports = [self.lab.reserve_port() for _ in ROLES[self.part]]
-        for role, port in zip(ROLES[self.part], ports):
-            self.start(role, NODE_ID=f"{role}{port}", RPC_PORT=port, AMQP_URL=slow_url)
+        names = [f"{role}{port}" for role, port in zip(ROLES[self.part], ports)]
+        for role, name, port in zip(ROLES[self.part], names, ports):
+            members = ",".join(names) if role == "sequencer" else ""
+            self.start(role, NODE_ID=name, MEMBERS=members, RPC_PORT=port, AMQP_URL=slow_url)
         return ports[0]
 
     def start_paxos(self):
