@@ -23,6 +23,7 @@
 #define WINDOW       32 /* the next receipt is one of this many messages at the head of a queue */
 #define OVERTAKE_MAX 4  /* With reordering, any of a sender's first OVERTAKE_MAX messages can arrive next. */
 #define ASK          "{\"type\":\"ask\"" /* starts a request of common/replica/recovery.h */
+#define CALL         "{\"type\":\"call\""
 
 /* The weights of the offered steps. The search chooses a step with a probability in proportion to its weight.
  */
@@ -187,6 +188,9 @@ static void route(const struct packet *packet, bool dying)
 {
     if (sim.no_recovery && strncmp(packet->body.bytes, ASK, strlen(ASK)) == 0) {
         return;
+    }
+    if (strncmp(packet->body.bytes, CALL, strlen(CALL)) == 0) {
+        sim.called_ms = sim.now_ms;
     }
     if (!dying && network.torn != nullptr && text_equal(packet->body, network.torn->body)) {
         network.torn = nullptr;

@@ -416,7 +416,8 @@ static void heal(void)
     while (!result->endless) {
         bool is_active = sim.now_ms < logged_ms + quiet_ms && sim.now_ms < sim.changed_ms + stuck_ms;
         bool may_send = sim.unsent != 0 && sim.now_ms < sim.changed_ms + UNSENT_MS;
-        if (!is_active && !may_send) {
+        bool sequencer_waits = sim.called_ms == sim.now_ms;
+        if (!is_active && !may_send && !sequencer_waits) {
             break;
         }
         size_t length = result->log_length;
@@ -662,8 +663,7 @@ static const char *check_node_behind_takeovers(void)
     return late->up ? nullptr : N_("a node that is only behind exits after two takeovers");
 }
 
-/* Only node2 has the last command, whose number the first takeover reuses. It must end with the group's
- * store. */
+/* Only node2 has the last command, whose number the first takeover reuses. It must exit. */
 static const char *check_node_ahead_of_takeovers(void)
 {
     kill_process(&sim.processes[2]);
@@ -672,11 +672,9 @@ static const char *check_node_ahead_of_takeovers(void)
     write_at(1);
     leave_out(&sim.processes[1]);
     take_over_twice();
+    sim.processes[1].absent = true;
     let_all_return();
-    if (!clients_see_equal_stores()) {
-        wait_for_recovery();
-    }
-    return clients_see_equal_stores() ? nullptr : N_("a node keeps a command whose number was reused");
+    return sim.processes[1].up ? N_("a node keeps a command whose number was reused") : nullptr;
 }
 
 /* A node that answers PRINT has every acknowledged command, even after a loss. */

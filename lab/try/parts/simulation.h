@@ -97,6 +97,7 @@ extern struct simulation {
     uint64_t changed_ms; /* the time of the last delivery, late send, start, crash or typed line */
     uint32_t unsent;     /* a bit for each value that a rule has taken, and has not sent */
     uint64_t asked_ms;   /* when a node last asked for missing commands */
+    uint64_t called_ms;  /* when a sequencer that waits last called for the nodes' reports */
     uint64_t clock_reads, random_reads;
     struct {
         unsigned submitted, answered, ok;
