@@ -185,9 +185,6 @@ bool luck_explain(const struct report *report, bool hides_paths, struct buffer *
         add_program(plan, run, command);
     }
     add_faults(plan, lucky, command);
-    if (run != nullptr && run->write[0] != '\0' && !hides_paths) {
-        buffer_add_format(command, " --write %s", run->write);
-    }
     buffer_free(&titles);
     return true;
 }
