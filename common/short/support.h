@@ -1,9 +1,7 @@
 /* What the files of this folder call in each other, and some helpers for Paxos and the chat. A program of
- * parts 1 to 4 needs none of it. short.h includes this header. */
+ * parts 1 to 4 needs none of it. Include short.h, which includes this header. */
 #ifndef ORDEM_SHORT_SUPPORT_H
 #define ORDEM_SHORT_SUPPORT_H
-
-#include "short.h"
 
 /* ---- command.c ---- */
 

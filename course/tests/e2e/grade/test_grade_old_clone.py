@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A student may hand in a clone of release 2.1.0, or single files of it. The grader adds today's other files."""
+"""A student may hand in a clone of release 2.1.0, or single files of it."""
 
 import subprocess
 import sys

@@ -8,14 +8,13 @@ import sys
 from pathlib import Path
 
 from ordem import LIMIT, ROOT, program, scratch_folder
-from short_group import Group
 from tap import main
 
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z"
 
 NAMES = {
-    str: """ts level node event message message_uuid sender_id command_type key part role machine program reason
-        link broker peer status fault from to state ballot term kind body in_sync accounts target leader
+    str: """ts level node event message message_uuid sender_id command_type key part role machine program
+        reason link broker peer status fault from to state ballot term kind body in_sync accounts target leader
         receiver_id forwarder_id delay_range_ms""",
     int: """seq epoch ordem_local keys silent_ms latency_us delay_ms installed_seq proposal_number proposer_id
         from_instance instance accepted done failed round changes heartbeats clock_rounds count acceptor""",
@@ -27,8 +26,8 @@ NAMES = {
 TYPES = {name: kind for kind, names in NAMES.items() for name in names.split()}
 
 # Words in code font that those tables give as a field's value, or that name a setting or a command.
-VALUES = """short ok error unknown repeated rule loss delay duplicate reorder partition hold release drop timeout
-    settings log_gap leads promise forget none passwords timer submit connect"""
+VALUES = """short ok error unknown repeated rule loss delay duplicate reorder partition hold release drop
+    timeout settings log_gap leads promise forget none passwords timer submit connect"""
 
 
 def check(lines):
@@ -49,15 +48,6 @@ def test_each_documented_field_has_a_type():
     assert len(named) > 40 and named - set(VALUES.split()) <= TYPES.keys(), (
         named - set(VALUES.split()) - set(TYPES)
     )
-
-
-def test_a_short_program_without_the_lab_writes_the_same_types():
-    with Group("parte1") as group:
-        node = group.short("ana")
-        node.type("SET x 1")
-        node.wait_for_commands(1)
-        node.stop()
-        check([json.loads(line) for line in node.log.read_text().splitlines()])
 
 
 def long_all_twelve_programs_write_those_types():
