@@ -101,6 +101,9 @@ static enum outcome explain(const struct report *report, struct buffer *titles, 
     }
     if (find_titles(report, OUTCOME_UNKNOWN, titles)) {
         buffer_add_format(reason, _("the logs cannot decide %s"), buffer_string(titles));
+        if (level->is_takeover && !report->history.reports_leading) { /* a refused write then looks lost */
+            buffer_add_string(reason, _("; call node_report_lead() when a node begins to lead"));
+        }
         return OUTCOME_UNKNOWN;
     }
     if (report->judgement.deliveries == 0) {

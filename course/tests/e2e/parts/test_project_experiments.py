@@ -26,7 +26,7 @@ def expect_verdict(short, level, sign):
     """A busy machine may turn the ✗ of a takeover into a ?."""
     status, out, err = lab("run", "--level", level, "--out", "out", cwd=short, AMQP_URL=shared_broker().url)
     if level != "takeover" or "ms late" not in out:
-        assert status == "✓✗".index(sign) and out.lstrip().startswith(f"{sign} {level}: "), out + err
+        assert status == "✓✗?".index(sign) and out.lstrip().startswith(f"{sign} {level}: "), out + err
     return out
 
 
@@ -44,14 +44,15 @@ def long_each_experiment_fails_and_then_passes_and_so_does_its_advice():
             assert status == 0, out + err
 
 
-def long_a_takeover_need_not_report_who_leads():
+def long_a_takeover_that_reports_no_leader_does_not_fail():
     with scratch_folder() as folder:
         short = copy_of_part(folder, "parte4")
         solve(folder, "parte4.takeover")
         source = short / "short.c"
         assert "node_report_lead();" in source.read_text()
         source.write_text(source.read_text().replace("node_report_lead();", ""))
-        expect_verdict(short, "takeover", "✓")
+        out = expect_verdict(short, "takeover", "?")
+        assert "node_report_lead()" in out or "ms late" in out, out
 
 
 if __name__ == "__main__":
