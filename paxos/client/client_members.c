@@ -4,7 +4,7 @@
 #include "paxos/client/client.h"
 
 #define POLL_MS    1000
-#define WATCH_MS   4000  /* polling ends this long after a page's last request */
+#define WATCH_MS   20000 /* polling outlasts a page's last request, and that request's timeout */
 #define WAIT_MS    1000  /* the time-out of a call */
 #define STATUS_MAX 16384 /* bytes; a larger status is ignored */
 

@@ -13,7 +13,7 @@ from paxos import Cluster
 from tap import main
 
 HOSTILE = '<script>window.hurt=1</script><img src=x onerror="window.hurt=1">'
-WATCH_SECONDS = 4  # the client polls the members for this long after a page's last request
+WATCH_SECONDS = 20  # the client polls the members for this long after a page's last request
 
 
 @functools.cache
