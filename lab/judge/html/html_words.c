@@ -72,6 +72,7 @@ static const struct {
     {"search", N_("Search: UUID, key, value or sender")},
     {"found", N_("{0} of {1}")},
     {"found_count", N_("found: {0}")},
+    {"found_in_part", N_("found in longer texts: {0}")},
     {"found_none", N_("not found")},
     {"searching", N_("searching…")},
     {"clients", N_("Clients")},

@@ -453,11 +453,7 @@ def long_the_search_finds_commands_by_id_and_by_value():
         )
         browser.type("#search", query)
         known = [e for e in lines_of(path) if "message_uuid" in e]
-        matching = {
-            e["message_uuid"]
-            for e in known
-            if any(query in (e.get(name) or "") for name in ("message_uuid", "key", "value", "sender_id"))
-        }
+        matching = {e["message_uuid"] for e in known if e.get(field) == query}
         expected = sum(e["message_uuid"] in matching for e in known)
         wait_until(
             lambda: browser.run("return window.ordem.found") == expected, f"{expected} found for {query}"
@@ -474,7 +470,7 @@ def long_the_search_finds_a_write_by_its_label_and_counts_the_hits():
     lines = [e for e in lines_of(path) if "message_uuid" in e]
     wanted = next(e for e in lines if e["event"] == "deliver" and e["command_type"] == "SET")
     label = f"{wanted['key']}={wanted['value']}"
-    matching = {e["message_uuid"] for e in lines if label in f"{e.get('key')}={e.get('value')}"}
+    matching = {e["message_uuid"] for e in lines if label == f"{e.get('key')}={e.get('value')}"}
     count = sum(e["message_uuid"] in matching for e in lines)
 
     for query, step, status in (label, "#next", 1), (label.replace("=", " = "), "#previous", count):
@@ -494,10 +490,17 @@ def long_the_search_finds_a_number_and_a_command_as_the_tables_name_it():
         lines.append(log_line(10 * seq + 1, "node1", "deliver", **set_command(seq), seq=seq))
     path = report("numbered", write_logs("numbered", node1=lines))
 
-    for query in "#1", 'SET x="10"':
-        browser = open_report(path)
-        browser.type("#search", query)
-        wait_until(lambda: browser.run("return window.ordem.found") == 2, f"one command for {query}")
+    search = """const field = document.getElementById("search");
+        field.value = arguments[0];
+        field.dispatchEvent(new Event("input"))"""
+    read_status = "return document.querySelector('.found').textContent"
+    whole = ("#1", 'SET x="10"', "x=1", "x = 1", 'x="1"', "SET x=1", "set x 10", "1")
+    others = {"x=": "found: 4", "x=100": "not found", "0000-4000": "found in longer texts: 4"}
+    browser = open_report(path)
+    for query, status in (dict.fromkeys(whole, "found: 2") | others).items():
+        browser.run(search, query)
+        wait_until(lambda: browser.run(read_status) != "searching…", "the search ends")
+        assert browser.run(read_status) == status, query
 
 
 def long_the_dash_in_the_list_of_counterexamples_shows_none():

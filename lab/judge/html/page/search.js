@@ -1,12 +1,35 @@
-/* The search field: it finds the events of all commands whose UUID, key, value or sender contains a text.
- * A command is also found by each label that the page gives it: x=3, x = 3, SET x="3", or its number #1. */
+/* The search field: it finds the events of all commands whose UUID, key, value, sender, label or number (#1)
+ * is the query. Only if there is no such command, it finds those with a text that contains the query. */
 
-/* `query` is in lower case. */
-function matchesQuery(command, query) {
-  if (command.seq !== undefined && query === `#${command.seq}`) return true;
+/* Gives x=3, x = 3 and X="3" one form. */
+const plainForm = (text) =>
+  text
+    .toLowerCase()
+    .replace(/[\s="\\]+/g, " ")
+    .trim();
+
+function textsOfCommand(command) {
   const labels = [wholeLabelOf(command), writeOf(command), describeCommand(command)];
   const texts = [command.uuid, command.key, command.value, command.sender, ...labels];
-  return texts.some((text) => text !== null && text.toLowerCase().includes(query));
+  return texts.filter((text) => text !== null).map(plainForm);
+}
+
+/* These take a query in its plain form. */
+function equalsQuery(command, query) {
+  const hasNumber = command.seq !== undefined && query === `#${command.seq}`;
+  return hasNumber || textsOfCommand(command).includes(query);
+}
+
+function containsQuery(command, query) {
+  return textsOfCommand(command).some((text) => text.includes(query));
+}
+
+/* Adds the block's events whose commands match to `found`. */
+function collectEvents(run, block, matches, found) {
+  const isMatch = block.commands.map(matches);
+  for (let i = 0; i < block.count; i++) {
+    if (block.command[i] >= 0 && isMatch[block.command[i]]) found.push({ run, rank: block.first + i });
+  }
 }
 
 class Search {
@@ -39,10 +62,10 @@ class Search {
 
   async start() {
     const { view, shown } = this.page;
-    const query = this.input.value.trim().toLowerCase();
-    const found = [];
+    const query = plainForm(this.input.value);
+    const [found, inPart] = [[], []];
     Object.assign(this, { found, at: -1 });
-    view.query = query;
+    Object.assign(view, { query, matchesQuery: equalsQuery });
     view.redraw();
     this.status.textContent = query === "" ? "" : word("searching");
     if (query === "") return;
@@ -51,17 +74,16 @@ class Search {
       for (let number = 0; number < run.blocks.length; number++) {
         const block = await run.load(number);
         if (this.found !== found) return; /* a newer search has started */
-        this.collect(run, block, query);
+        collectEvents(run, block, (command) => equalsQuery(command, query), found);
+        if (found.length === 0) collectEvents(run, block, (command) => containsQuery(command, query), inPart);
       }
     }
-    this.showStatus();
-  }
-
-  collect(run, block, query) {
-    const isMatch = block.commands.map((command) => matchesQuery(command, query));
-    for (let i = 0; i < block.count; i++) {
-      if (block.command[i] >= 0 && isMatch[block.command[i]]) this.found.push({ run, rank: block.first + i });
+    if (found.length === 0) {
+      this.found = inPart;
+      view.matchesQuery = containsQuery;
+      view.redraw();
     }
+    this.showStatus();
   }
 
   showStatus() {
@@ -69,7 +91,8 @@ class Search {
     if (count === 0) {
       this.status.textContent = word("found_none");
     } else if (this.at < 0) {
-      this.status.textContent = word("found_count", formatNumber(count));
+      const isWhole = this.page.view.matchesQuery === equalsQuery;
+      this.status.textContent = word(isWhole ? "found_count" : "found_in_part", formatNumber(count));
     } else {
       this.status.textContent = word("found", formatNumber(this.at + 1), formatNumber(count));
     }

@@ -149,7 +149,8 @@ class View {
     this.paths = []; /* in focus, at most one for each run (path.js) */
     this.hovered = null; /* an event, from Panel.eventOf */
     this.pinned = null;
-    this.query = ""; /* of the search, in lower case */
+    this.query = ""; /* of the search, in its plain form */
+    this.matchesQuery = equalsQuery; /* or containsQuery; the search chooses */
     this.windows = new Map(); /* for each run, the result of networkWindows */
     this.isRedrawPending = false;
   }
@@ -195,7 +196,7 @@ class View {
       searching,
       dims: follows || searching,
       colourOf: (where, command) => followed.find((each) => isSameCommand(each, where, command))?.colour,
-      matches: (command) => searching && matchesQuery(command, this.query),
+      matches: (command) => searching && this.matchesQuery(command, this.query),
     };
   }
 
