@@ -85,6 +85,8 @@ interface Play {
   notice: string;
   isBeyondLevel: boolean;
   isCalm: boolean;
+  /** The calm ending or a node's error has ended the run. */
+  hasEnded: boolean;
   /** The nodes owe progress, and nothing is left that could bring it. */
   isStuck: boolean;
   /** The number of the run's steps. */
@@ -111,6 +113,8 @@ interface Play {
 interface Card {
   name: string;
   isDown: boolean;
+  /** An error in the student's code has ended the run at this node. */
+  hasFailed: boolean;
   isCutOff: boolean;
   /** An index of `givens`. */
   given: number;

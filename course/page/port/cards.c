@@ -258,7 +258,8 @@ static void add_card(struct dealer *dealer, int card)
 
     news_begin_item(out);
     json_add_string(out, "{\"name\":", text_of(node_name(card)));
-    news_add_flag(out, ",\"isDown\":", board_is_down(dealer->board, card));
+    news_add_flag(out, ",\"isDown\":", dealer->board->cards[card].state == CARD_KILLED);
+    news_add_flag(out, ",\"hasFailed\":", dealer->board->cards[card].state == CARD_CRASHED);
     news_add_flag(out, ",\"isCutOff\":", dealer->board->cards[card].is_cut_off);
     json_add_int(out, ",\"given\":", dealer->world->trace.givens[card]);
     buffer_add_string(out, ",\"messages\":[");
@@ -327,6 +328,7 @@ void cards_add(struct buffer *out, struct scene_run *run)
 {
     struct dealer dealer = dealer_for(out, run);
 
+    news_add_flag(out, ",\"hasEnded\":", dealer.has_ended);
     buffer_add_string(out, ",\"cards\":[");
     for (int card = 0; card < run->world.trace.size; card++) {
         add_card(&dealer, card);

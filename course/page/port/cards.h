@@ -4,7 +4,7 @@
 
 #include "course/live/scene_run.h"
 
-/* Appends the members "cards" and "moves" of a Play (messages.d.ts). */
+/* Appends the members "hasEnded", "cards" and "moves" of a Play (messages.d.ts). */
 void cards_add(struct buffer *out, struct scene_run *run);
 
 /* Delivers or loses the message with this number, and appends that as a step of a scene. Returns false if the

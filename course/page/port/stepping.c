@@ -40,21 +40,27 @@ static void add_shown(struct buffer *out, const char *before, const struct symbo
     buffer_free(&shown);
 }
 
+/* The table has one row for each name, so all effects on a key or a timer must spell it alike. */
+static void add_name(struct buffer *out, const struct symbol *name)
+{
+    json_add_string(out, ",\"name\":", symbol_text(name));
+}
+
 static void add_action(struct buffer *out, int node, const struct node_action *action)
 {
     if (action->kind == NODE_SAVES) {
         begin_effect(out, "save", node);
-        json_add_string(out, ",\"name\":", symbol_text(action->name));
+        add_name(out, action->name);
         add_shown(out, ",\"value\":", action->body);
     } else if (action->kind == NODE_SETS_TIMER) {
         const char *exact = STRING_OF("%d ms", action->low_ms);
         const char *interval = STRING_OF("%d–%d ms", action->low_ms, action->high_ms);
         begin_effect(out, "set", node);
-        add_shown(out, ",\"name\":", action->body);
+        add_name(out, action->name);
         json_add_string(out, ",\"value\":", text_of(action->low_ms == action->high_ms ? exact : interval));
     } else if (action->kind == NODE_CANCELS_TIMER) {
         begin_effect(out, "cancel", node);
-        add_shown(out, ",\"name\":", action->body);
+        add_name(out, action->name);
     } else {
         return;
     }
@@ -75,8 +81,9 @@ static void add_effect(struct buffer *out, const struct happening *happening)
     } else if (is_move && move == MOVE_START) {
         begin_effect(out, "start", happening->node);
     } else if (is_move && move == MOVE_TIMER) {
+        const struct symbol *name = body_string(symbol_text(happening->content));
         begin_effect(out, "cancel", happening->node);
-        add_shown(out, ",\"name\":", happening->content);
+        add_name(out, name != nullptr ? name : happening->content); /* it may be a number */
     } else {
         return;
     }

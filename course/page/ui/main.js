@@ -70,14 +70,17 @@ const commands = {
 
 // ---- Running ----
 
-function runInBackground() {
+/** Returns undefined if the page now shows this run's result, or else the word that says why it does not.
+ * @returns {Promise<"badSeed" | "stopped" | undefined>} */
+async function runInBackground() {
   if (!field("seed").reportValidity()) {
-    return undefined;
+    announce(say("badSeed")); // a phone may hide the field
+    return "badSeed";
   }
   trial?.cancel();
-  trial = new Trial(editor, stepper);
+  trial = new Trial(editor, stepper, field("seed").value.trim(), editor.name);
   announce();
-  return trial.run();
+  return (await trial.run()) ? undefined : "stopped";
 }
 
 function run() {
@@ -99,7 +102,7 @@ function restoreResult() {
   const stored = editor.workspace.result();
   dropResult("notRun");
   if (stored) {
-    trial = new Trial(editor, stepper);
+    trial = new Trial(editor, stepper, stored.seed, stored.verdict.file);
     trial.restore(stored);
     editor.onChange();
   }
@@ -249,12 +252,12 @@ function drawWork() {
   drawChoice();
   editor.show();
   restorePlay();
-  if (trial === null || isTabShown("play")) {
-    restoreResult();
-  } else {
+  if (trial?.isRepeatable() && !isTabShown("play")) {
     trial.cancel(); // the engine has worded the result
-    trial = new Trial(editor, stepper);
+    trial = new Trial(editor, stepper, trial.seed, trial.file);
     trial.run();
+  } else {
+    restoreResult();
   }
 }
 

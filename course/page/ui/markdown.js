@@ -5,7 +5,8 @@ import { say } from "./words.js";
 
 const PLAIN_RUN = /^\S*lab try( [\w-]+)? [\w./-]+\.\w+\n?$/; // without options
 // The sentence before that command, which sends the reader to the folder with the skeletons.
-const COPY_SKELETON = /\b(Copy|Copie)\s[^.`]*`(skeleton\/|\.\/)`[^`]*?:(?=\n\n```)/g;
+const COPY_SKELETON =
+  /\b((Copy|Copie)\s[^.`]*`(skeleton\/|\.\/)`|Complete \[[^\]]*\]\(README[\w.-]*\))[^`]*?:(?=\n\n```)/g;
 const PICTURE_TYPES = { svg: "image/svg+xml", png: "image/png", jpg: "image/jpeg", webp: "image/webp" };
 
 /** @typedef {object} Actions

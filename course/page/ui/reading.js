@@ -15,7 +15,7 @@ const TUTORIAL = {
 
 /** @typedef {object} Commands
  * @property {() => void} run
- * @property {() => Promise<void> | undefined} runInBackground
+ * @property {() => Promise<import("./words.js").Word | undefined>} runInBackground
  * @property {(exercise: string, language?: import("./contents.js").Language) => void} choose
  * @property {(algorithm: string | undefined) => void} demand
  * @property {(name: string, text: string, known: string[]) => boolean} replace */
@@ -117,7 +117,11 @@ async function runExample(button, example, examples, commands) {
   const outcome = make("span", { class: "outcome", role: "status" }, say("searching"));
   part("tutorial").querySelector(".outcome")?.remove();
   button.after(outcome);
-  await commands.runInBackground();
+  const obstacle = await commands.runInBackground();
+  if (obstacle !== undefined) {
+    outcome.textContent = say(obstacle);
+    return;
+  }
   const verdict = part("verdict").querySelector("h2");
   outcome.replaceChildren(
     make("b", { class: verdict?.className }, verdict?.textContent ?? ""),

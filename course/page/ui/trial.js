@@ -27,20 +27,29 @@ export class Trial {
   #verdict;
 
   /** @param {import("./editor.js").Editor} editor
-   * @param {import("./stepper.js").Stepper} stepper */
-  constructor(editor, stepper) {
+   * @param {import("./stepper.js").Stepper} stepper
+   * @param {string | undefined} seed a result from before 2.2.0 has none
+   * @param {string} file it wins if several files define a node */
+  constructor(editor, stepper, seed, file) {
     this.editor = editor;
     this.stepper = stepper;
     this.workspace = editor.workspace;
     this.code = this.workspace.fingerprint();
-    this.seed = field("seed").value.trim();
-    this.files = studentFiles(this.workspace.files(), editor.name);
+    this.seed = seed;
+    this.file = file;
+    this.files = studentFiles(this.workspace.files(), file);
   }
 
   cancel() {
     this.#controller.abort();
   }
 
+  /** True if the same search can run again, and so gives the same result. */
+  isRepeatable() {
+    return this.seed !== undefined && this.code === this.workspace.fingerprint();
+  }
+
+  /** Returns false if the trial was cancelled, so that the page shows another result. */
   async run() {
     this.editor.beginRun();
     result.beginRun();
@@ -55,6 +64,7 @@ export class Trial {
     if (!this.#controller.signal.aborted) {
       showPhase("idle");
     }
+    return !this.#controller.signal.aborted;
   }
 
   /** Shows the result of an earlier visit. It tells the failing run again, with the current code.
@@ -91,7 +101,7 @@ export class Trial {
   #keepResult() {
     const { savedRun } = this.workspace;
     const verdict = /** @type {Verdict} */ (this.#verdict);
-    this.workspace.keepResult({ code: this.code, verdict, savedRun });
+    this.workspace.keepResult({ code: this.code, seed: this.seed, verdict, savedRun });
   }
 
   /** Switches between the short story of the verdict and the one with every step.
@@ -156,7 +166,7 @@ export class Trial {
   #search() {
     this.#began = performance.now();
     this.#showProgress(0);
-    return this.#try(["--seed", this.seed], (news) => {
+    return this.#try(["--seed", String(this.seed)], (news) => {
       if (news.kind === "progress") {
         this.#showProgress(news.events);
       } else if (news.kind === "savedRun") {

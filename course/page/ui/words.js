@@ -16,6 +16,10 @@ const WORDS = {
     "A whole number. Another seed tries other runs.",
     "Um número inteiro. Outra semente testa outras execuções.",
   ],
+  badSeed: [
+    "Not run: the seed must be a whole number.",
+    "Não executado: a semente deve ser um número inteiro.",
+  ],
   run: ["▶ Run", "▶ Executar"],
   stop: ["■ Stop", "■ Parar"],
   noStorage: [
@@ -247,9 +251,15 @@ const WORDS = {
   alsoBroken: ["Also violated: {0}", "Também violado: {0}"],
   codeChanged: ["The code has changed.", "O código mudou."],
   replay: ["Play the same moves with it", "Repetir as jogadas com ele"],
+  hasFailed: ["✗ error in the code", "✗ erro no código"],
+  endsEarlier: ["With this code, the run ends earlier.", "Com este código, a execução termina antes."],
+  unplayedMoves: [
+    "Moves that are kept, but not played: {0}. Change the code to play them.",
+    "Jogadas guardadas, mas não executadas: {0}. Mude o código para executá-las.",
+  ],
   impossibleMove: [
-    "The run stops before a move that is not possible now. {0}",
-    "A execução para antes de uma jogada que agora não é possível. {0}",
+    "The run stops before a move that is not possible now. {0}.",
+    "A execução para antes de uma jogada que agora não é possível. {0}.",
   ],
   beyondLevel: [
     "This run has a step that the search does not take at this level.",

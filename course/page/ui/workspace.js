@@ -5,6 +5,7 @@ import { load, save } from "../../../lab/lesson/ui/storage.js";
 /** What the last run has found. A story may be large, so the page tells it again from `savedRun`.
  * @typedef {object} StoredResult
  * @property {number} code the fingerprint of the files that ran
+ * @property {string} [seed]
  * @property {Verdict} verdict
  * @property {SavedRun | null} savedRun */
 

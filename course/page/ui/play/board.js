@@ -178,12 +178,13 @@ export class Board {
         .map((message) => this.#describeMessage(card, message, mode)),
     );
     const processes = cards.map((card) => {
-      const { name, isDown, isCutOff, moves, given } = card;
+      const { name, isDown, hasFailed, isCutOff, moves, given } = card;
       const writesToItself = card.messages.some(({ from }) => from === name);
       const choose = (/** @type {number} */ index) => give(card, index);
       return {
         id: name,
         name,
+        role: hasFailed ? say("hasFailed") : undefined,
         isDown,
         isCutOff,
         to: cards.map((each) => each.name).filter((other) => other !== name || writesToItself),

@@ -39,8 +39,10 @@ function allow(id, isPossible) {
 }
 
 export class Player {
-  /** @type {Game | null} */
+  /** @type {Game | null} Its `count` ends before the first step that this code cannot take. */
   #game = null;
+  /** The number of the student's moves from that step on. They stay, because other code may take them. */
+  #unplayed = 0;
   /** @type {Play | null} The engine's last answer. */
   #play = null;
   /** @type {Game | null} The game of that answer. It differs while the engine works on a move. */
@@ -71,7 +73,7 @@ export class Player {
     part("to-present").onclick = () => this.resume();
     part("beginning").onchange = () => this.#chooseBeginning();
     part("undo").onclick = () => this.#goTo(Number(this.#game?.count) - 1);
-    part("redo").onclick = () => this.#goTo(Number(this.#game?.count) + 1);
+    part("redo").onclick = () => this.#mayRedo() && this.#goTo(Number(this.#game?.count) + 1);
     part("rewind").onclick = () => this.#rewind();
     part("replay").onclick = () => this.resume();
     part("save-run").onclick = () => this.#save();
@@ -87,6 +89,7 @@ export class Player {
   reset() {
     this.#controller.abort();
     this.#game = this.#play = null;
+    this.#unplayed = 0;
     this.#beginRun();
     this.#draw("");
   }
@@ -142,6 +145,10 @@ export class Player {
     return this.#past === null && !this.#isBusy();
   }
 
+  #mayRedo() {
+    return this.#game !== null && this.#unplayed === 0 && this.#game.count < this.#game.steps.length;
+  }
+
   /** The calm ending, if the main button offers it in place of a round. */
   #offeredEnding() {
     const isOffered = this.#play?.isStuck && this.#past === null && this.#messages.length === 0;
@@ -176,7 +183,7 @@ export class Player {
     } else if (mode !== "lose" && messages.every(({ obstacle }) => obstacle !== undefined)) {
       part("play-notice").textContent = String(messages[0].obstacle);
     } else {
-      this.#show(this.#game, [mode, ...messages.map(({ id }) => id)]);
+      this.#playGame(this.#game, [mode, ...messages.map(({ id }) => id)], "");
     }
   }
 
@@ -216,14 +223,15 @@ export class Player {
       const mustYield = hasDistinctGivens && card.given === wanted;
       return givens[mustYield ? changed.given : card.given];
     });
-    this.#show({ ...game, settings: withGivens(game.settings, chosen) });
+    this.#show({ ...game, count: game.count + this.#unplayed, settings: withGivens(game.settings, chosen) });
   }
 
   #save() {
     const { files, broken } = /** @type {Play} */ (this.#play);
     const { settings, steps, count } = /** @type {Game} */ (this.#game);
     const { exercise } = this.editor.workspace;
-    const scene = { settings, steps: [...steps.slice(0, count), expectations(broken)] };
+    const unplayed = steps.slice(count, count + this.#unplayed);
+    const scene = { settings, steps: [...steps.slice(0, count), expectations(broken), ...unplayed] };
     const programs = files.map((name) => /** @type {[string, string]} */ ([name, this.#texts[name]]));
     const name = download({ [`${exercise.name}.scene`]: writeScene(exercise.title(), scene, programs) }, "");
     part("play-notice").textContent = say("savedRun", name);
@@ -314,17 +322,16 @@ export class Player {
   }
 
   /** Stores the game, and shows it.
-   * @param {Game} game
-   * @param {string[]} chosen a mode, and the messages that are to move after the game's steps */
-  #show(game, chosen = []) {
+   * @param {Game} game */
+  #show(game) {
     this.#keep(game);
-    return this.#playGame(game, chosen, "");
+    return this.#playGame(game, [], "");
   }
 
   /** If a step is not possible with this code, the run ends before it. The stored game keeps all its steps,
    * because the next code may take them again.
    * @param {Game} game
-   * @param {string[]} chosen
+   * @param {string[]} chosen a mode, and the messages that are to move after the game's steps
    * @param {string} notice */
   async #playGame(game, chosen, notice) {
     const scene = { ...game, steps: game.steps.slice(0, game.count) };
@@ -335,7 +342,10 @@ export class Player {
       return;
     }
     if (play.notice !== "" && play.ends.length > 0) {
-      await this.#playGame({ ...game, count: play.ends.length }, [], say("impossibleMove", play.notice));
+      this.#unplayed += game.count - play.ends.length;
+      const reason = play.hasEnded ? say("endsEarlier") : say("impossibleMove", play.notice);
+      const played = { ...game, count: play.ends.length };
+      await this.#playGame(played, [], `${reason} ${say("unplayedMoves", this.#unplayed)}`);
       return;
     }
     if (play.added.length > 0) {
@@ -353,6 +363,7 @@ export class Player {
   /** @param {Game} game */
   #keep(game) {
     this.#game = game;
+    this.#unplayed = 0;
     this.editor.workspace.keepGame(game);
   }
 
@@ -362,14 +373,14 @@ export class Player {
    * @param {string[]} lost the messages that do not arrive, if they are gone */
   #draw(notice, lost = []) {
     const play = this.#play;
-    const { count = 0, steps = [] } = this.#game ?? {};
+    const { count = 0 } = this.#game ?? {};
     const endings = describeMoves(play?.moves ?? [], (step) => this.#take(step));
     const hadFocus = part("table").contains(document.activeElement);
 
     this.#past = null;
     allow("undo", count > 1);
     allow("rewind", count > 1 || play === null);
-    allow("redo", count < steps.length);
+    allow("redo", this.#mayRedo());
     field("save-run").disabled = field("beginning").disabled = play === null;
     part("play-notice").textContent = play ? notice : "";
     part("play-error").textContent = play ? "" : notice.trimEnd();

@@ -329,6 +329,35 @@ def long_the_same_moves_are_played_with_changed_code():
     assert page.text("#step").startswith("After step 2:") and page.text("#play-notice") == ""
 
 
+def long_a_syntax_error_loses_no_move():
+    page = shared_page()
+    page.set("exercise", MUTEX)
+    page.open_files({"mutex.py": ATTEMPTS[2]})
+    page.begin_game("tie, 3 nodes")
+    for move in "node1 request", "node2 request", "node2 deliver", "node3 deliver", "node3 deliver":
+        page.move(*move.split())
+    lines = page.lines()
+    if not page.is_shown("#editor"):
+        page.press("#toggle-editor")
+    page.add_code("if x = 1: pass\n")
+    page.play("#replay")
+    page.browser.picture("page-syntax-error")
+    notice, faults = page.text("#play-notice"), page.texts("#play .card.down")
+
+    with scratch_folder() as folder:
+        scene = page.download(Path(folder, "saved"), "#save-run").read_text(encoding="utf-8")
+    assert len(re.findall("^step ", scene, re.M)) == 1 + 5, (scene, notice, faults)
+    assert notice.startswith("With this code, the run ends earlier. Moves that are kept, but not played: 5.")
+    assert "restart" not in notice and faults == [] and "error" in page.text("#play [data-card=node1]")
+
+    page.play("#redo")
+    page.browser.click(".cm-content")
+    page.chord(CONTROL, "a")
+    page.paste(ATTEMPTS[2])
+    page.play("#replay")
+    assert page.lines() == lines
+
+
 def long_take_over_asks_before_it_replaces_own_moves():
     page = shared_page()
     page.try_files(MUTEX, {"mutex.py": ATTEMPTS[1]})
