@@ -11,6 +11,7 @@ from itertools import permutations, product
 from pathlib import Path
 
 from files import read
+from firefox import Firefox
 from lesson_page import ARRIVALS, STEPS, TAKEOVER, Lesson
 from ordem import ROOT, scratch_folder, wait_until
 from tap import main
@@ -76,7 +77,15 @@ RANDOM_RUNS = 4 * int(os.environ.get("SEEDS", "1"))  # in each step
 
 # Tier: submission
 def long_the_same_choices_lead_through_all_steps():
-    lesson = shared_lesson()
+    follow_all_steps(shared_lesson())
+
+
+def long_the_lesson_works_in_firefox():
+    with Firefox() as firefox:
+        follow_all_steps(Lesson(WebPage(f"file://{ROOT}/docs/lesson.html", firefox)))
+
+
+def follow_all_steps(lesson):
     page = lesson.page
     assert not page.is_shown("#lesson-code")
     lesson.settle()

@@ -13,6 +13,7 @@ import zipfile
 from itertools import pairwise
 from pathlib import Path
 
+from firefox import Firefox
 from node_solutions import read
 from ordem import scratch_folder, wait_until
 from student_page import CHOOSE_FILES, Page, built_page
@@ -87,7 +88,24 @@ def with_request(line, ending):
 # Tier: submission
 def long_the_tutorial_leads_to_the_mistake_and_to_a_pass():
     page = shared_page()
+    follow_the_tutorial(page)
+    complaints = page.browser.errors() + page.browser.requests()
+    assert complaints == [], complaints
 
+
+def long_the_tutorial_and_a_game_work_in_firefox():
+    built_page()
+    with Firefox() as firefox:
+        page = Page(browser=firefox).open()
+        follow_the_tutorial(page)
+        page.begin_game("tie, 3 nodes")
+        page.move("node2", "request")
+        page.play(".calm")
+        assert page.text("#headline b") == "✓ This run keeps all guarantees."
+        assert page.open().text("#points") == "100 of 100 points"
+
+
+def follow_the_tutorial(page):
     def follow_attempt(index):
         page.press("#tab-tutorial")
         page.browser.run("document.querySelectorAll('#tutorial .runs')[arguments[0]].click()", index)
@@ -121,8 +139,6 @@ def long_the_tutorial_leads_to_the_mistake_and_to_a_pass():
     follow_attempt(2)
     assert page.text("#verdict h2").startswith("✓ mutex.py passes")
     assert page.text("#points") == "100 of 100 points"
-    complaints = page.browser.errors() + page.browser.requests()
-    assert complaints == [], complaints
 
 
 def long_a_challenge_that_still_fails_is_called_a_challenge():
@@ -156,6 +172,79 @@ def long_a_step_shows_variables_disks_and_timers():
             and page.nodes("disk")["asked"][node] == "[1]"
         )
         assert page.texts(".has-run") == source.split("\n")[17:18]
+
+
+def long_a_cancelled_timer_leaves_the_table():
+    page = shared_page()
+    for name in "wait", "two words", 7:
+        source = f"""from ordem import Node
+class Waiter(Node):
+    def on_request(self, body):
+        self.set_timer({name!r}, 50)
+        self.send(self.id, {{"type": "stop"}})
+    def on_message(self, sender, body):
+        self.cancel_timer({name!r})
+"""
+        page.set("exercise", MUTEX)
+        page.open_files({"mutex.py": source})
+        page.begin_game("tie, 3 nodes")
+        page.move("node1", "request")
+        page.move("node1", "deliver")
+        assert page.texts("[data-group=timers] del") == ["50 ms"], name
+        page.move("node2", "request")
+        assert page.nodes("timers") == {str(name): ["", "*50 ms", ""]}
+        page.move("node2", "timer")
+        assert page.texts("[data-group=timers] del") == ["50 ms"], name
+        page.press("#tab-task")
+
+
+def long_an_example_shows_no_verdict_but_its_own():
+    page = shared_page()
+
+    def run_example(index):
+        page.press("#tab-tutorial")
+        page.browser.run("document.querySelectorAll('#tutorial .runs')[arguments[0]].click()", index)
+
+    page.set("exercise", MUTEX)
+    page.open_files({"mutex.py": ATTEMPTS[2]})
+    run_example(2)
+    page.wait_for("idle")
+    assert page.text("#tutorial .outcome b").startswith("✓")
+    try:
+        page.set("seed", "")
+        run_example(0)
+        assert page.text("#tutorial .outcome") == "Not run: the seed must be a whole number."
+    finally:
+        page.set("seed", "1")
+
+    page.browser.run(
+        "document.querySelector('#tutorial .runs').click(); document.getElementById('run').click()"
+    )
+    wait_until(lambda: page.text("#tutorial .outcome") == "Stopped.", lambda: page.text("#tutorial .outcome"))
+
+
+def long_another_language_rewords_a_result_and_never_runs_other_code():
+    page = shared_page()
+    page.try_files(MUTEX, {"mutex.py": ATTEMPTS[1]})
+    points, levels = page.text("#points").split()[0], page.text("#levels table")
+    try:
+        page.set("seed", "")
+        page.speak("pt-BR")
+        page.wait_for("idle")
+        assert page.text("#points").split()[:1] == [points], page.text("#result")
+        assert "espera para sempre" in page.text("#headline") and page.text("#levels table") != levels
+    finally:
+        page.set("seed", "1")
+
+    page.press_for_dialog("#restore")
+    page.answer_dialog()
+    page.speak("en")
+    page.wait_for("idle")
+    page.press("#view-course")
+    shown = page.text(f"[data-exercise={MUTEX}] b")
+    page.press("#view-work")
+    page.press("#tab-result")
+    assert shown == page.text("#points") == f"{points} of 100 points" and page.is_shown("#outdated")
 
 
 def long_the_keyboard_suffices():

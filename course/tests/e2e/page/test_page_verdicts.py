@@ -4,6 +4,7 @@
 With SEEDS, as in `make test-seeds`, the comparison covers all known solutions in Python and JavaScript.
 PAGE_BROWSER=firefox runs these tests in Debian's firefox-esr."""
 
+import atexit
 import functools
 import json
 import os
@@ -39,7 +40,11 @@ module.exports = class extends Node {
 @functools.cache
 def page():
     built_page()
-    return Page(browser=Firefox() if os.environ.get("PAGE_BROWSER") == "firefox" else None).open_as_new()
+    if os.environ.get("PAGE_BROWSER") != "firefox":
+        return Page().open_as_new()
+    firefox = Firefox()
+    atexit.register(firefox.close)
+    return Page(browser=firefox).open_as_new()
 
 
 def letters(text):

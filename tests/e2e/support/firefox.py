@@ -1,7 +1,7 @@
 """Drives a headless Firefox through its own protocol, Marionette. Debian has no geckodriver."""
 
-import atexit
 import json
+import os
 import shutil
 import socket
 import subprocess
@@ -15,26 +15,33 @@ SETTINGS = {"marionette.port": 0, "network.dns.disabled": True}  # it chooses a 
 
 
 class Firefox:
-    """It has the methods of Browser that student_page.py needs for a run."""
+    """It has the methods of Browser that open a page, run scripts and press keys."""
 
     def __init__(self):
-        if shutil.which("firefox-esr") is None:
-            raise Skip("firefox-esr is not installed")
+        program = shutil.which("firefox-esr")
+        if program is None:
+            raise Skip("firefox-esr is not installed: `tools/setup firefox` installs it on Debian")
         self.profile = Path(tempfile.mkdtemp(prefix="ordem-firefox-"))
         lines = [f'user_pref("{name}", {json.dumps(value)});\n' for name, value in SETTINGS.items()]
         (self.profile / "user.js").write_text("".join(lines))
         self.process = subprocess.Popen(
-            ["firefox-esr", "--headless", "--marionette", "--profile", self.profile],
+            [program, "--headless", "--marionette", "--profile", self.profile],
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             preexec_fn=end_with_parent,
+            env=os.environ | {"LANGUAGE": "en", "HOME": str(self.profile)},
         )
-        atexit.register(self.close)
         port_file = self.profile / "MarionetteActivePort"
         port = wait_until(lambda: port_file.exists() and port_file.read_text(), "Firefox's port")
         self.stream = socket.create_connection(("127.0.0.1", int(port)), 2 * LIMIT).makefile("rwb")
         self.read()  # its greeting
-        self.ask("NewSession")
+        self.ask("NewSession", timeouts={"script": LIMIT * 1000, "pageLoad": LIMIT * 1000})
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
 
     def read(self):
         """A message is its length, a colon, and JSON."""
