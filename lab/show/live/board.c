@@ -38,7 +38,8 @@ struct board_item *board_add(struct board *board, enum item_place place, const s
 {
     struct board_item *copy = memory_new(sizeof *copy);
 
-    assert(item->card < board->scene->card_count && (item->card >= 0 || place == PLACE_DECIDED));
+    assert(item->card < board->scene->card_count);
+    assert(item->card >= 0 || place == PLACE_DECIDED || place == PLACE_COMMAND);
     *copy = *item;
     copy->id = ++board->changes;
     copy->place = place;
@@ -309,4 +310,5 @@ void board_describe(const struct board *board, cJSON *state)
         describe_card(board, card, document_add(cards, nullptr, cJSON_CreateObject()));
     }
     describe_items(board, SCENE_NO_CARD, PLACE_DECIDED, cJSON_AddArrayToObject(state, "decided"));
+    describe_items(board, SCENE_NO_CARD, PLACE_COMMAND, cJSON_AddArrayToObject(state, "commands"));
 }

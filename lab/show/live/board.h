@@ -19,6 +19,7 @@
  *   TIMER                                                                           a timer
  *   OFFER                                                                           a possible request
  *   DECIDED                                        a value of a majority (no card)
+ *   COMMAND                                        a command of such a value (no card)
  *
  * PLACE_PAST is not shown. It has earlier promises and accepted values, a learner's deliveries before its
  * restart, commands that have a number, and messages that may arrive again. */
@@ -33,6 +34,7 @@ enum item_place {
     PLACE_TIMER,
     PLACE_OFFER,
     PLACE_DECIDED,
+    PLACE_COMMAND,
     PLACE_PAST
 };
 
@@ -149,7 +151,7 @@ static inline bool board_is_down(const struct board *board, int card)
     return board->cards[card].state == CARD_KILLED || board->cards[card].state == CARD_CRASHED;
 }
 
-/* Adds "cards" and "decided" to the state for the page. */
+/* Adds "cards", "decided" and "commands" to the state for the page. */
 void board_describe(const struct board *board, cJSON *state);
 
 void board_free(struct board *board);

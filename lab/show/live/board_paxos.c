@@ -56,8 +56,25 @@ static void note_violation(struct board *board, enum paxos_breach breach, const 
     }
 }
 
+/* Each command is named by its UUID, because a client's retry may be decided in a second instance. */
+static void add_decision(struct board *board, const struct board_item *fact, const cJSON *proposal)
+{
+    const cJSON *commands = document_member(proposal, "value");
+    struct board_item decided = *fact;
+
+    decided.card = SCENE_NO_CARD;
+    board_add(board, PLACE_DECIDED, &decided);
+    for (int i = 0; i < cJSON_GetArraySize(commands); i++) {
+        struct board_item command = {.card = SCENE_NO_CARD,
+                                     .content = log_message_of_line(cJSON_GetArrayItem(commands, i))};
+        APPEND(command.name, command.content.uuid);
+        command.content.number = fact->content.number;
+        board_add(board, PLACE_COMMAND, &command);
+    }
+}
+
 /* Adds an accepted value to an acceptor's past. These checks do not depend on the order of the facts. */
-static void add_acceptance(struct board *board, const struct board_item *fact)
+static void add_acceptance(struct board *board, const struct board_item *fact, const cJSON *proposal)
 {
     if ((voters_of(board, fact) & 1U << fact->card) != 0) {
         return;
@@ -75,9 +92,7 @@ static void add_acceptance(struct board *board, const struct board_item *fact)
         }
     }
     if (decides && board_find(board, SCENE_NO_CARD, PLACE_DECIDED, fact->name) == nullptr) {
-        struct board_item decided = *fact;
-        decided.card = SCENE_NO_CARD;
-        board_add(board, PLACE_DECIDED, &decided);
+        add_decision(board, fact, proposal);
     }
 }
 
@@ -192,10 +207,11 @@ static void read_votes(struct board *board, int card, const cJSON *body)
     const cJSON *proposals = document_member(body, "accepted");
 
     for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
-        struct board_item vote = acceptance_of(card, cJSON_GetArrayItem(proposals, i));
+        const cJSON *proposal = cJSON_GetArrayItem(proposals, i);
+        struct board_item vote = acceptance_of(card, proposal);
         check_ballot(board, &vote, BREACH_LOWER_ACCEPT);
         board_put(board, PLACE_FACT, &vote);
-        add_acceptance(board, &vote);
+        add_acceptance(board, &vote, proposal);
     }
 }
 
@@ -224,8 +240,9 @@ void board_count_learn(struct board *board, int acceptor, const cJSON *line)
     const cJSON *proposals = document_member(body, "accepted");
 
     for (int i = 0; i < cJSON_GetArraySize(proposals); i++) {
-        struct board_item vote = acceptance_of(acceptor, cJSON_GetArrayItem(proposals, i));
-        add_acceptance(board, &vote);
+        const cJSON *proposal = cJSON_GetArrayItem(proposals, i);
+        struct board_item vote = acceptance_of(acceptor, proposal);
+        add_acceptance(board, &vote, proposal);
     }
     cJSON_Delete(body);
 }

@@ -19,6 +19,11 @@ static const char *find_old_rules(const struct scene *scene)
     return cluster != nullptr ? cluster->rules : part_plan_folder(scene->plan);
 }
 
+void foreign_code_list_released(const struct scene *scene, const char *folder, struct arguments *names)
+{
+    rule_copy_list_released(folder, find_old_rules(scene), names);
+}
+
 /* The processes of a part need the network, so no sandbox can confine a rule. A rule in one file can use the
  * files beside it, so it is foreign whatever its text is; `lab try` saves only folders. */
 static void list_rule(const struct scene *scene, struct arguments *files)

@@ -12,6 +12,7 @@
 #include "lab/run/options/program_notice.h"
 #include "lab/show/live/backend.h"
 #include "lab/show/live/board_logs.h"
+#include "lab/show/live/foreign_code.h"
 #include "lab/show/live/steering.h"
 #include "lab/show/live/users.h"
 #include "lab/try/builder/rule_file.h"
@@ -234,6 +235,15 @@ static bool act(struct backend *backend, const struct cue *cue)
 
 /* ---- the verdict and the diagram ---- */
 
+/* The page may just have shown two primaries, so it says what the judge has checked about them. */
+static const char *describe_kept(enum guarantee guarantee)
+{
+    if (guarantee == GUARANTEE_ONE_PRIMARY) {
+        return _("only one primary at a time acknowledged posts");
+    }
+    return guarantee_title(guarantee);
+}
+
 static void add_verdict(struct backend_verdict *out, enum guarantee guarantee, const struct verdict *verdict)
 {
     if (verdict->outcome == OUTCOME_UNKNOWN || verdict->not_applicable) {
@@ -241,7 +251,8 @@ static void add_verdict(struct backend_verdict *out, enum guarantee guarantee, c
     }
     bool is_violated = verdict->outcome == OUTCOME_VIOLATED;
     cJSON_AddItemToArray(is_violated ? out->violated : out->kept,
-                         cJSON_CreateString(guarantee_title(guarantee)));
+                         cJSON_CreateString(is_violated ? guarantee_title(guarantee)
+                                                        : describe_kept(guarantee)));
     if (is_violated && out->names.length == 0) {
         buffer_add_text(&out->sentence, buffer_text(verdict->explanation.length > 0 ? &verdict->explanation
                                                                                     : &verdict->finding));
@@ -306,13 +317,30 @@ static void describe(struct backend *backend, cJSON *state)
 
 /* ---- opening and closing ---- */
 
+/* Sets LIVE_RELEASED for lab/show/live/compile. */
+static void export_released_files(const struct scene *scene, const char *folder)
+{
+    struct arguments names = {};
+    struct buffer list = {};
+
+    foreign_code_list_released(scene, folder, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        buffer_add_format(&list, "/%s/", names.items[i]);
+    }
+    setenv("LIVE_RELEASED", buffer_string(&list), 1);
+    arguments_free(&names);
+    buffer_free(&list);
+}
+
 /* For a folder of rules. An error names the files that count as edited (lab/show/live/compile). */
-static int build_edited_files(const char *program, struct error *error)
+static int build_edited_files(const struct scene *scene, const char *folder, const char *program,
+                              struct error *error)
 {
     const char *list = PATH_OF("%s.edited", program);
     struct buffer names = {};
-    int code = group_make("live-rules", error);
 
+    export_released_files(scene, folder);
+    int code = group_make("live-rules", error);
     if (code == ERROR_PROCESS && file_read(list, PATH_MAX, &names) == 0 && names.length > 0) {
         error_set(error, code, "the scene does not compile with its edited files: %.200s",
                   buffer_string(&names));
@@ -342,7 +370,10 @@ static int build_rule(struct backend *backend, struct error *error)
     setenv("LIVE_VERSION", scene->version, 1);
     setenv("LIVE_PROGRAM", path_format(group_of(backend)->program, "%s/program", folder), 1);
     bool is_folder = stat(rule, &status) == 0 && S_ISDIR(status.st_mode);
-    return is_folder ? build_edited_files(group_of(backend)->program, error) : group_make("live-rule", error);
+    if (is_folder) {
+        return build_edited_files(scene, rule, group_of(backend)->program, error);
+    }
+    return group_make("live-rule", error);
 }
 
 /* Builds the scene's rule in Python or Java, which replaces a --program. */

@@ -1,5 +1,6 @@
 #include "lab/try/builder/rule_copy.h"
 
+#include "common/base/typed.h"
 #include "common/system/directory.h"
 #include "lab/base/plan/run_programs.h"
 #include "lab/base/plan/source_paths.h"
@@ -15,12 +16,24 @@
 
 #define SOURCE_MAX (1024 * 1024)
 
-/* Appends the hash by which shipped_rules.h and RELEASED_RULES know a text. */
+/* Appends the hash by which shipped_rules.h and RELEASED_RULES know a text. It ignores the byte order mark
+ * and the carriage returns that an editor on Windows may add. */
 static void add_hash(struct buffer *out, const struct buffer *text)
 {
     unsigned char hash[SHA256_DIGEST_LENGTH];
+    struct text rest = typed_without_mark(buffer_text(text));
+    struct buffer plain = {};
 
-    SHA256((const unsigned char *)text->bytes, text->length, hash);
+    while (rest.length > 0) {
+        if (text_skip(&rest, "\r\n")) {
+            buffer_add_char(&plain, '\n');
+        } else {
+            buffer_add_char(&plain, *rest.bytes++);
+            rest.length--;
+        }
+    }
+    SHA256((const unsigned char *)plain.bytes, plain.length, hash);
+    buffer_free(&plain);
     for (size_t i = 0; i < SHIPPED_HASH_BYTES; i++) {
         buffer_add_format(out, "%02x", hash[i]);
     }
@@ -141,14 +154,17 @@ void rule_copy_make(const struct task *task, const char *replaced, const char *p
     }
 }
 
-struct untried_files {
-    const char *old_rules; /* see rule_copy_list_untried */
-    struct arguments *paths;
+struct file_list {
+    const char *old_rules; /* see rule_copy_list_released */
+    struct arguments *items;
 };
 
 /* True if a release up to 2.0.0 shipped this text under this name, in the folder `rules`. */
 static bool was_released(const char *rules, const char *name, const struct buffer *text)
 {
+    if (rules == nullptr || text == nullptr) {
+        return false;
+    }
     char sources[PATH_MAX];
     struct buffer list = {};
     struct buffer line = {};
@@ -165,18 +181,31 @@ static bool was_released(const char *rules, const char *name, const struct buffe
 
 static void list_if_untried(const char *path, const struct buffer *text, void *context)
 {
-    const struct untried_files *files = context;
+    const struct file_list *files = context;
 
-    if (text != nullptr && files->old_rules != nullptr &&
-        was_released(files->old_rules, basename(path), text)) {
+    if (was_released(files->old_rules, basename(path), text)) {
         return;
     }
     if (text == nullptr || !tried_code_has(buffer_text(text))) {
-        arguments_add(files->paths, LIST_OF(path));
+        arguments_add(files->items, LIST_OF(path));
     }
 }
 
 void rule_copy_list_untried(const char *copy, const char *old_rules, struct arguments *paths)
 {
-    visit_sources(copy, list_if_untried, &(struct untried_files){old_rules, paths});
+    visit_sources(copy, list_if_untried, &(struct file_list){old_rules, paths});
+}
+
+static void list_if_released(const char *path, const struct buffer *text, void *context)
+{
+    const struct file_list *files = context;
+
+    if (was_released(files->old_rules, basename(path), text)) {
+        arguments_add(files->items, LIST_OF(basename(path)));
+    }
+}
+
+void rule_copy_list_released(const char *copy, const char *old_rules, struct arguments *names)
+{
+    visit_sources(copy, list_if_released, &(struct file_list){old_rules, names});
 }

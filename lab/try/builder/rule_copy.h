@@ -12,10 +12,12 @@
  * unset. */
 void rule_copy_make(const struct task *task, const char *replaced, const char *path, const char *program);
 
-/* Appends the paths of those sources in such a copy that this user's `lab try` has never had.
- *
- * Up to 2.0.0, a copy had all rules. For such a copy, `old_rules` is their folder in the sources; otherwise
- * it is nullptr. Its unedited files are omitted, because `lab live` does not compile them. */
+/* Appends the names of the unedited files in a copy from a release up to 2.0.0, which saved all rules. For
+ * such a copy, `old_rules` is their folder in the sources; otherwise it is nullptr. */
+void rule_copy_list_released(const char *copy, const char *old_rules, struct arguments *names);
+
+/* Appends the paths of those sources in a copy that this user's `lab try` has never had. It omits the files
+ * of rule_copy_list_released, because `lab live` does not compile them. */
 void rule_copy_list_untried(const char *copy, const char *old_rules, struct arguments *paths);
 
 #endif

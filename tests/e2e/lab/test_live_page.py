@@ -181,8 +181,11 @@ def long_a_post_without_a_majority_violates_nothing():
         browser.picture("live-minority")
 
         live.do("heal")
-        see(browser, "#verdict.good", "Checked")
+        see(browser, "#verdict.good", "only one primary at a time acknowledged posts")
         browser.picture("live-healed")
+
+        live.do("kill server1", "kill server3", "bob pub room again")
+        see(browser, "#verdict.doubt", "Writes that wait for a majority: 1")
 
 
 def long_the_verdict_names_the_user_of_the_chat():
@@ -258,6 +261,36 @@ def long_each_instance_of_a_busy_paxos_is_decided():
         see(browser, "#verdict.good", "#24")
         assert clipped(browser, ".slot .text") == []
         browser.picture("live-instances")
+
+
+def long_writes_wait_for_a_majority_and_a_repeated_one_is_named():
+    with Live("paxos") as live:
+        browser = visit(live.address)
+        live.do("flow", "proposer-1 SET x 1", "proposer-1 SET x 1")
+        see(browser, "#verdict.good", "#2")
+        assert "again" not in text_of(browser, "#verdict"), "two equal writes are no repeat"
+
+        live.do("kill acceptor-2", "kill acceptor-3", *(f"proposer-1 SET {key} 2" for key in "abcd"))
+        see(browser, "#verdict.doubt", "Writes that wait for a majority: 4")
+        see(browser, "#verdict", "can reach 1 of the 3 acceptors, and needs 2")
+        browser.picture("live-no-majority")
+        live.do("start acceptor-2", "start acceptor-3")
+        see(browser, "#verdict.good", "Decided")
+
+
+def long_a_write_that_is_decided_twice_takes_effect_once():
+    with Live("paxos") as live:
+        browser = visit(live.address)
+        live.do("flow", "proposer-1 SET x 1")
+        live.until(lambda state: state["requests"][-1]["status"] == "ok")
+        (leader,) = (card["name"] for card in live.state()["cards"] if card["leads"])
+        live.do("hold accepted", f"{leader} SET x 2")
+        see(browser, "#verdict.good", "#2")
+        live.do(f"kill {leader}", f"start {leader}", "flow")  # the client gets no answer, and retries
+        see(browser, "#verdict.good", "a retry repeats x = 2 in #3")
+        assert texts(live.state(), "delivered")[-1] == ["x = 1", "x = 2"]
+        assert clipped(browser, "#verdict, #verdict p") == []
+        browser.picture("live-repeat")
 
 
 def long_a_restarted_learner_keeps_its_count_and_all_its_keys():

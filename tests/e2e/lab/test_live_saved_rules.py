@@ -294,6 +294,9 @@ def test_the_lab_names_only_the_edited_file_if_the_rules_do_not_compile():
         assert status != 0 and f"{rules}/learner.c:" in errors, errors
         assert errors.splitlines()[-1].endswith(": learner.c"), errors
 
+        errors = lab("live", "--play", "--out", f"{folder}/logs", str(rules / "a.scene"))[2]
+        assert re.findall(r"^  .*/(.*)", errors, re.M) == ["learner.c"], "the review names other files"
+
 
 def test_an_edited_file_that_no_longer_exists_is_not_ignored():
     with scratch_folder() as folder:

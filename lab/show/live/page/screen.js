@@ -98,12 +98,44 @@ function hasResults(state) {
   return state.cards.some((card) => card.role !== "sequencer" && (hasOutput(card) || card.values.length > 0));
 }
 
+/* The decided commands that an earlier instance, or an earlier place in their own, already has. */
+function repeatsOf(state) {
+  const commands = state.commands.toSorted((a, b) => a.number - b.number);
+  const isFirst = (command) => commands.find((each) => each.name === command.name) === command;
+  return commands.filter((command) => command.name !== "" && !isFirst(command));
+}
+
 function decisionsOf(state, toCome) {
   const decided = [...state.decided].sort((a, b) => a.number - b.number).slice(-3);
   const list = decided.map((each) => `#${each.number}\u00a0${each.text}`).join(",  ");
   const last = decided.at(-1);
-  const sentence = `${say("majority", last.number, last.label)} ${toCome}`;
-  return { tone: "good", headline: say("decided", list), sentence };
+  const repeats = repeatsOf(state)
+    .filter((each) => each.number >= decided[0].number)
+    .map((each) => say("inInstance", each.text, each.number));
+  const remark =
+    repeats.length > 0 ? say("repeats", repeats.join(", ")) : say("majority", last.number, last.label);
+  return { tone: "good", headline: say("decided", list), sentence: `${remark} ${toCome}` };
+}
+
+/* Returns a verdict if writes wait because too few acceptors, or servers of the chat, are within reach. */
+function lackOfMajority(state) {
+  const role = state.quorum === "majority" ? "server" : "acceptor";
+  const voters = state.cards.filter((card) => card.role === role);
+  const majority = Math.floor(voters.length / 2) + 1;
+  const countOnSide = (cut) => voters.filter((card) => isUp(card) && card.cut === cut).length;
+  /* The chat's broker chooses the server of a request that names none. */
+  const reachOf = ({ card }) =>
+    card >= 0 ? countOnSide(state.cards[card].cut) : Math.max(countOnSide(true), countOnSide(false));
+  const isOpenWrite = ({ kind, status, uuid }) =>
+    status === "waiting" &&
+    ["SET", "publish"].includes(kind) &&
+    !state.commands.some((command) => command.name === uuid);
+
+  if (voters.length === 0) return null;
+  const blocked = state.requests.filter((request) => isOpenWrite(request) && reachOf(request) < majority);
+  if (blocked.length === 0) return null;
+  const sentence = say(`${role}Reach`, reachOf(blocked[0]), voters.length, majority);
+  return { tone: "doubt", headline: say("noMajority", blocked.length), sentence };
 }
 
 const namesOf = (cards) => cards.map((card) => card.name).join(", ");
@@ -136,10 +168,12 @@ function verdictOf(state) {
   const toCome = stillToCome(state);
   const behind = state.cards.filter((card) => obstacleOf(state, card));
   const primaries = state.cards.filter((card) => card.role === "server" && card.leads);
+  const waiting = lackOfMajority(state);
 
   if (verdict?.violated.length > 0) return violationOf(verdict, "violated");
   if (verdict?.earlier) return violationOf(verdict.earlier, "violatedEarlier");
   if (primaries.length > 1) return splitBrainOf(state, primaries);
+  if (waiting) return waiting;
   if (behind.length > 0) {
     const sentence = `${obstacleOf(state, behind[0]).reason} ${toCome}`;
     return { tone: "doubt", headline: say("behind", namesOf(behind)), sentence };

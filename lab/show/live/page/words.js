@@ -79,6 +79,20 @@ const WORDS = {
     "A majority voted for the value of #{0} in ballot {1}. No violation so far.",
     "A maioria votou no valor da #{0} na proposta {1}. Nenhuma violação até agora.",
   ],
+  inInstance: ["{0} in #{1}", "{0} na #{1}"],
+  repeats: [
+    "Each write takes effect once, although a retry repeats {0}.",
+    "Cada escrita tem efeito uma só vez, embora uma nova tentativa repita {0}.",
+  ],
+  noMajority: ["Writes that wait for a majority: {0}", "Escritas à espera de uma maioria: {0}"],
+  acceptorReach: [
+    "Their proposer can reach {0} of the {1} acceptors, and needs {2}. No violation so far.",
+    "O proposer delas alcança {0} dos {1} acceptors e precisa de {2}. Nenhuma violação até agora.",
+  ],
+  serverReach: [
+    "They can reach {0} of the {1} servers, and need {2}. No violation so far.",
+    "Elas alcançam {0} dos {1} servidores e precisam de {2}. Nenhuma violação até agora.",
+  ],
   twoPrimaries: ["Two primaries: {0}", "Dois primários: {0}"],
   twoHistories: [
     "Each can confirm posts that the other does not have.",
