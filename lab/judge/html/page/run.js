@@ -317,6 +317,7 @@ class Run {
       if (!Number.isNaN(block[name][i])) parts.push(`"${name}":${block[name][i]}`);
     }
     if (kind === "deliver" && block.a[i] > 0) parts.push(`"stored":${textOf(block, block.a[i])}`);
+    if (kind === "deliver" && block.b[i] > 0) parts.push(`"also_stored":${textOf(block, block.b[i])}`);
     if (kind === "fault" && block.b[i] > 0) parts.push(`"delay_ms":${block.b[i] - 1}`);
     if (kind === "complete" && block.b[i] > 0) parts.push(`"latency_us":${block.b[i] - 1}`);
     return { text: `{${parts.join(",")}}`, rebuilt: true };

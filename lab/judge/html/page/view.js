@@ -31,8 +31,9 @@ function describeNetwork(line) {
   }
   const isHeld = typeof settings.hold === "string" && settings.hold !== "";
   const parts = isHeld ? [word("net_hold")] : [];
-  if (typeof settings.delay_ms === "string" && !/^0(-0)?$/.test(settings.delay_ms)) {
-    parts.push(word("net_delay", settings.delay_ms.replace("-", "–").slice(0, 40)));
+  const delay = settings.delay_range_ms ?? settings.delay_ms; /* the second is its name up to version 2.1.0 */
+  if (typeof delay === "string" && !/^0(-0)?$/.test(delay)) {
+    parts.push(word("net_delay", delay.replace("-", "–").slice(0, 40)));
   }
   if (settings.loss > 0) parts.push(word("net_loss", formatShare(settings.loss)));
   if (settings.duplicate > 0) parts.push(word("net_duplicate", formatShare(settings.duplicate)));
