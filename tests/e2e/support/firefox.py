@@ -59,7 +59,7 @@ class Firefox:
         return result
 
     def send(self, path, **body):
-        self.ask({"url": "Navigate", "actions": "PerformActions"}[path], **body)
+        self.ask({"url": "Navigate", "refresh": "Refresh", "actions": "PerformActions"}[path], **body)
 
     def run(self, script, *arguments):
         return self.ask("ExecuteScript", script=script, args=list(arguments))["value"]

@@ -334,8 +334,10 @@ def long_a_syntax_error_loses_no_move():
     page.set("exercise", MUTEX)
     page.open_files({"mutex.py": ATTEMPTS[2]})
     page.begin_game("tie, 3 nodes")
-    for move in "node1 request", "node2 request", "node2 deliver", "node3 deliver", "node3 deliver":
-        page.move(*move.split())
+    for node in "node2", "node3":
+        page.move(node, "request")
+        page.move("node1", "deliver", "acquire")
+    page.move("node2", "deliver", "grant")
     lines = page.lines()
     if not page.is_shown("#editor"):
         page.press("#toggle-editor")

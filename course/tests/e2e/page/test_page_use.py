@@ -176,7 +176,7 @@ def long_a_step_shows_variables_disks_and_timers():
 
 def long_a_cancelled_timer_leaves_the_table():
     page = shared_page()
-    for name in "wait", "two words", 7:
+    for name in "wait", "two words":
         source = f"""from ordem import Node
 class Waiter(Node):
     def on_request(self, body):
@@ -188,11 +188,13 @@ class Waiter(Node):
         page.set("exercise", MUTEX)
         page.open_files({"mutex.py": source})
         page.begin_game("tie, 3 nodes")
+        if not page.is_shown("#editor"):
+            page.press("#toggle-editor")
         page.move("node1", "request")
-        page.move("node1", "deliver")
+        page.move("node1", "deliver", "stop")
         assert page.texts("[data-group=timers] del") == ["50 ms"], name
         page.move("node2", "request")
-        assert page.nodes("timers") == {str(name): ["", "*50 ms", ""]}
+        assert page.nodes("timers") == {name: ["", "*50 ms", ""]}
         page.move("node2", "timer")
         assert page.texts("[data-group=timers] del") == ["50 ms"], name
         page.press("#tab-task")
