@@ -184,8 +184,8 @@ struct chat_message {
 
     struct text chat_id;      /* between servers; see identity.h */
     int64_t standing;         /* a greeting: an enum chat_standing */
-    bool has_broker, blocked; /* a greeting; see server_links.c */
     int64_t waits_for;        /* a greeting: a set of servers, like `idle_set` */
+    bool has_broker, blocked; /* a greeting; see server_links.c */
 
     enum change_type type; /* only in an item of `changes`, as are the next three */
     struct text target, body;
