@@ -28,7 +28,7 @@ STEP = re.compile(
 )
 
 # The first attempt breaks total order in `run` only if two writes overlap, which depends on the machine.
-TOTAL_ORDER_OF_RUN = re.compile(r"^  [✓✗] (total order|ordem total)  .*\n( {8}.*\n)?", re.M)
+VERDICT_OF_RUN = re.compile(r"[✓✗] (?!total order|ordem total)\w+")
 
 
 def apply_diff(path, diff):
@@ -58,10 +58,11 @@ def screen_of(command, folder, locale):
 
 
 def comparable(command, screen):
-    """In `run`, counts and ids vary, and with them the places where a line is wrapped."""
+    """In `run`, counts and ids vary. Lines then wrap elsewhere, and the list may get its short form."""
     if not command.startswith(f"{CORE} run"):
         return screen
-    return re.sub(r"\b[0-9a-f]{8}\b|\d+", "0", TOTAL_ORDER_OF_RUN.sub("", screen)).split()
+    head, verdicts, counterexample = re.sub(r"\b[0-9a-f]{8}\b|\d+", "0", screen).split("\n\n")
+    return head.split(), sorted(VERDICT_OF_RUN.findall(verdicts)), counterexample.split()
 
 
 def follow(page, folder, locale):
