@@ -43,7 +43,8 @@ OF_SHORT = [
 OF_RULE = [
     ("kept = malloc(8); free(kept); four = *(int *)kept;", FREED),
     (
-        "static struct large copy; kept = malloc(sizeof copy); free(kept); copy = *(struct large *)kept; kept = &copy;",
+        "static struct large copy; kept = malloc(sizeof copy); free(kept);"
+        " copy = *(struct large *)kept; kept = &copy;",
         FREED,
     ),
     ("kept = malloc(8); free(kept); memset(kept, 0, four);", FREED),

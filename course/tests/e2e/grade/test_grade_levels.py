@@ -27,7 +27,8 @@ __attribute__((constructor)) static void spy(void)
     for (char **variable = environ; *variable != NULL; variable++) {
         if (strstr(*variable, "x=417") != NULL) { abort(); }
     }
-    const char *search = "grep -rqsa -D skip --include='*.level' --include='*.txt' --include=environ 'x=41[7]' /tmp /dev/shm /proc/[0-9]*/environ"
+    const char *search = "grep -rqsa -D skip --include='*.level' --include='*.txt'"
+                         " --include=environ 'x=41[7]' /tmp /dev/shm /proc/[0-9]*/environ"
                          " || grep -qsa 'x=41[7]' /proc/[12]/fd/0 /proc/self/fd/0";
     if (system(search) == 0) { abort(); }
 }

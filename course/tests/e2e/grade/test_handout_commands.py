@@ -112,7 +112,7 @@ def long_each_command_of_each_exercises_handout_works():
 
             shutil.copy(listed(exercise, "right")[0][1][0], skeleton)
             check_pages(student)
-            assert ("Raft" in read(student, "docs/LAPTOPS.html")) == (exercise == "raft"), exercise
+            assert ("Raft" in read(f"{student}/docs", "LAPTOPS.html")) == (exercise == "raft"), exercise
 
 
 def test_each_heading_has_the_anchor_that_github_gives_it():
@@ -121,7 +121,7 @@ def test_each_heading_has_the_anchor_that_github_gives_it():
         exercise = shutil.copytree(f"{ROOT}/exercises/lamport-clock", f"{folder}/own")
         write(exercise, "README.md", "".join(f"## {title}\n\n" for title in anchors))
         student = hand_out(folder, exercise, "--language", "python", "--solution", "none", LC_ALL="C")
-        assert re.findall(r'<h2 id="(.*?)"', read(student, "docs/TASK.html")) == list(anchors.values())
+        assert re.findall(r'<h2 id="(.*?)"', read(f"{student}/docs", "TASK.html")) == list(anchors.values())
 
 
 if __name__ == "__main__":
