@@ -68,8 +68,8 @@ void recorder_mark(const char *member, enum diagram_mark mark);
  * nothing after recorder_violation. */
 void recorder_cite(size_t moment);
 
-/* Counts a repetition of the last event before that moment. Its line then ends with "(3 times)". */
-void recorder_repeat(size_t moment);
+/* Sets the end of the line of the last event before that moment, such as " (3 times)". */
+void recorder_annotate(size_t moment, const char *note);
 
 /* Leaves all events so far out of the trace, except for the crashes, whose effects last. The picture keeps
  * them. */

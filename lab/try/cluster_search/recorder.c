@@ -19,7 +19,7 @@ struct recorder_item {
     bool is_lost;                        /* a message that never arrives */
     char from[NAME_SIZE], to[NAME_SIZE]; /* `to` is empty for a sentence */
     char text[512];
-    unsigned repetitions;
+    char note[96]; /* follows the text */
 
     /* Only the picture uses these. */
     size_t moment;          /* at which it was recorded */
@@ -45,13 +45,12 @@ static bool is_message(const struct recorder_item *item)
     return item->to[0] != '\0';
 }
 
-/* Appends how often an event has happened, if it has repetitions. The result is valid until the next call. */
-static const char *with_count(const char *text, const struct recorder_item *item)
+/* The result is valid until the next call. */
+static const char *with_note(const char *text, const struct recorder_item *item)
 {
     static char line[SHORT_STRING_MAX];
 
-    return item->repetitions > 0 ? string_format(line, _("%s (%u times)"), text, item->repetitions + 1)
-                                 : text;
+    return string_format(line, "%s%s", text, item->note);
 }
 
 static const char *line_of(const struct recorder_item *item)
@@ -59,11 +58,11 @@ static const char *line_of(const struct recorder_item *item)
     static char line[sizeof *item + 8];
 
     if (!is_message(item)) {
-        return with_count(item->text, item);
+        return with_note(item->text, item);
     }
     size_t length = (size_t)snprintf(line, sizeof line, "%s → %s: ", item->from, item->to);
     snprintf(line + length, sizeof line - length, item->is_lost ? _("%s (lost)") : "%s", item->text);
-    return with_count(line, item);
+    return with_note(line, item);
 }
 
 size_t recorder_now(void)
@@ -195,10 +194,12 @@ void recorder_cite(size_t moment)
     }
 }
 
-void recorder_repeat(size_t moment)
+void recorder_annotate(size_t moment, const char *note)
 {
     if (recorder.on && moment > 0) {
-        recorded.items[moment - 1].repetitions++;
+        struct recorder_item *item = &recorded.items[moment - 1];
+
+        text_copy(item->note, sizeof item->note, text_cut(text_of(note), sizeof item->note - 1));
     }
 }
 
@@ -249,7 +250,7 @@ static bool join(struct recorder_item *line, const struct recorder_item *item)
     const char *name = same_sender ? item->to : item->from;
     size_t length = strlen(names);
     bool is_same_message = is_message(item) && line->is_lost == item->is_lost &&
-                           line->repetitions == item->repetitions && strcmp(line->text, item->text) == 0;
+                           strcmp(line->note, item->note) == 0 && strcmp(line->text, item->text) == 0;
     bool fits = length + strlen(", ") + strlen(name) < NAME_SIZE;
 
     if (!is_same_message || same_sender == same_receiver || !fits) {
@@ -414,7 +415,7 @@ static void draw_item(struct diagram *diagram, const struct recorder_item *item)
     } else if (is_message(item)) {
         diagram_arrive(diagram, item->arrow);
     } else if (item->from[0] != '\0') {
-        diagram_mark(diagram, item->from, item->mark, with_count(item->text + strlen(item->from), item));
+        diagram_mark(diagram, item->from, item->mark, with_note(item->text + strlen(item->from), item));
     } else {
         diagram_mark(diagram, nullptr, DIAGRAM_EVENT, item->text);
     }
@@ -432,7 +433,7 @@ static void draw_lines(struct diagram *diagram)
         for (; next->moment <= (int64_t)lines.items[i].moment; next++) {
             struct recorder_item *message = &lines.items[next->line];
             message->arrow =
-                diagram_send(diagram, message->from, message->to, with_count(message->text, message));
+                diagram_send(diagram, message->from, message->to, with_note(message->text, message));
         }
         draw_item(diagram, &lines.items[i]);
     }

@@ -68,7 +68,7 @@ def test_a_story_has_the_students_fields_the_commands_behind_ids_the_time_and_th
     for words in "clock=7 process=8 timestamp=9", "of=(SET x A)":
         assert words in story and words in report, (words, story)
     assert "begins to lead" in story and "(1.0 s later)" in story, story
-    assert re.search(r"runs its timer \(\d\d+ times\)", story) and story.count("runs its timer") == 1, story
+    assert re.search(r"runs its timer \(\d\d+ times in \d min\)", story) and story.count("runs its timer") == 1, story
     assert re.search(r"gives up after \d+ min; the next timer of node. is due in \d", story), story
 
 
