@@ -2,7 +2,7 @@
  * sent.
  *
  * The causes of a cause need no bit, because the delivery of that cause is judged, too. */
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 /* Returns the causes of a SET that this process sends now. */
 static struct set_mask causes_at(unsigned process)

@@ -12,7 +12,7 @@
  *
  * The level of a project may replace the first rule by a weaker order (stores_causes.c), or apply the rules
  * only to the nodes that survive (stores_takeover.c). */
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #include <ctype.h>
 

@@ -1,6 +1,6 @@
 /* A run of the replicated store: parts 1 to 4, and Paxos. It has steps with faults, and then a calm ending.
  */
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #define DUEL_PERCENT 70            /* of the runs of Paxos */
 #define REFUSAL_TIME (10 * SECOND) /* a follower that sends no SET for this long has refused */

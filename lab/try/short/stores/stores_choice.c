@@ -4,7 +4,7 @@
  * pace and their senders, the scale of the delays, and the time of the fault. The idea is that of swarm
  * testing (Groce and others, 2012). Within an episode, stores_draw.c draws the single steps. */
 #include "lab/try/short/level_file.h"
-#include "lab/try/short/stores_draw.h"
+#include "lab/try/short/stores/stores_draw.h"
 
 #include <sys/param.h> /* MIN */
 

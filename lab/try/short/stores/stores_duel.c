@@ -6,7 +6,7 @@
  *
  * Some mistakes need the same mishap in several attempts in a row, which separate draws hardly ever give. So
  * each duel first draws its style, as the other runs draw their profile. */
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #define NODES PAXOS_NODES
 

@@ -1,7 +1,7 @@
 /* Each possible step has a weight, and is drawn in proportion to it. Each run first draws its profile, such
  * as how eagerly the user types. So some runs are gentle, and others have just the mix that a rare mistake
  * needs. */
-#include "lab/try/short/stores_draw.h"
+#include "lab/try/short/stores/stores_draw.h"
 
 #define LAST_STEPS 10   /* a loop leaves room for one more turn, and for the steps after it */
 #define DELAYS_MAX 3    /* in one turn */

@@ -5,7 +5,7 @@
  *
  * The survivors must deliver one sequence. What only the dead node had delivered may vanish, and so may a SET
  * that is typed during the takeover. After TAKEOVER_SECONDS, at least one survivor must accept SETs. */
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #include <sys/param.h> /* MIN */
 

@@ -2,7 +2,7 @@
  *
  * No statement bounds these times, except that of the takeover. A run can bound only its cost, which is the
  * number of steps. So each wait lasts a fixed time, and then goes on while its budget of steps lasts. */
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #include <sys/param.h> /* MAX, MIN */
 

@@ -1,5 +1,5 @@
 /* Takes the steps of a run of the store, and records them for its replay. */
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #include <sys/param.h> /* MIN */
 

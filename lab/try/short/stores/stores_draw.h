@@ -2,7 +2,7 @@
 #ifndef ORDEM_SHORT_STORES_DRAW_H
 #define ORDEM_SHORT_STORES_DRAW_H
 
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #define EVERY_PROCESS ((1U << PROCESSES_MAX) - 1)
 

@@ -4,7 +4,7 @@
  * one, or in the end. So each run has all lines in their order, and each `expect` stays true. */
 #include "common/memory.h"
 #include "lab/try/short/level_file.h"
-#include "lab/try/short/stores.h"
+#include "lab/try/short/stores/stores.h"
 
 #include <stdlib.h>
 
