@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Each kind of member that has a folder, after an ordinary slip: its folder is lost, it is an old copy or another
-group's, or one setting of the recipe is missing. No acknowledged write vanishes, and a member that cannot go on
-names the cause. Two rules hold for such a refusal:
+"""Each kind of member that has a folder, after an ordinary slip: its folder is lost, it is an old copy or
+another group's, or one setting of the recipe is missing. No acknowledged write vanishes, and a member that
+cannot go on names the cause. Two rules hold for such a refusal:
 
 1. It changes nothing that a later start depends on, so the right start still works.
 2. Its advice, followed as it stands, leads to a working group that has every acknowledged write.
