@@ -287,11 +287,10 @@ def long_a_write_without_an_answer_has_an_unknown_outcome():
 
 def shown_changes(browser):
     """Returns a function that lists all texts that the headline and the line below it get from now on."""
-    browser.run(
-        """window.shown = new Set();
+    browser.run("""window.shown = new Set();
         const look = () => ["leader", "change"].map((id) => shown.add(document.getElementById(id).innerText));
-        new MutationObserver(look).observe(document.querySelector(".now"), {childList: true, subtree: true});"""
-    )
+        const lines = document.querySelector(".now");
+        new MutationObserver(look).observe(lines, {childList: true, subtree: true});""")
     return lambda: browser.run("return [...shown]")
 
 
