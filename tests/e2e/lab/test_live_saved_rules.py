@@ -75,7 +75,7 @@ def check_version_2_1(part, names, **environment):
     """Since that version, a scene has only the edited files."""
     with scratch_folder() as folder:
         rules = copy_rules("f46ca590", part, folder)
-        for path in rules.iterdir():
+        for path in rules.glob("*.[ch]"):
             if path.name not in names:
                 path.unlink()
         status, out, errors = play(rules, part, "version 2.1.0\n", **environment)
