@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 /* A rule in another language may have its own fields. They travel as a string that begins with one of these
- * marks (lab/base/rule/rule_message.h). */
+ * marks (lab/try/rule/rule_message.h). */
 #define STAMP_WITH_FIELDS "with: "
 #define STAMP_AS_FIELDS   "as: "
 

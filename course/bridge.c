@@ -1,5 +1,5 @@
-/* Gives the lab the course's commands (lab/base/bridge/course.h). */
-#include "lab/base/bridge/course.h"
+/* Gives the lab the course's commands (lab/bridge/course.h). */
+#include "lab/bridge/course.h"
 
 #include "course/engine/command/try_exercise.h"
 #include "course/engine/exercise/exercise.h"

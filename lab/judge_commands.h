@@ -2,7 +2,7 @@
 #ifndef ORDEM_JUDGE_COMMANDS_H
 #define ORDEM_JUDGE_COMMANDS_H
 
-#include "lab/judge/report/report.h"
+#include "lab/report/report.h"
 #include "lab/run/options/options.h"
 
 /* Reads the report's sources, prints their judgement and returns the exit status. `page` is the path of the

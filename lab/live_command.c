@@ -10,7 +10,7 @@
  *     scene_list.c                finds the scenes
  *     scene.c, cue.c              parse a scene, and each of its actions */
 #include "common/system/directory.h"
-#include "lab/base/bridge/course.h"
+#include "lab/bridge/course.h"
 #include "lab/judge/history/run_folder.h"
 #include "lab/run/options/options.h"
 #include "lab/show/live/foreign_code.h"

@@ -5,9 +5,9 @@
 #include "common/json/json.h"
 #include "course/engine/base/body.h"
 #include "course/engine/exercise/exercise.h"
-#include "lab/base/rule/rule_answer.h"
-#include "lab/base/rule/rule_message.h"
-#include "lab/base/rule/rule_program.h"
+#include "lab/try/rule/rule_answer.h"
+#include "lab/try/rule/rule_message.h"
+#include "lab/try/rule/rule_program.h"
 
 #include <assert.h>
 #include <stdio.h>

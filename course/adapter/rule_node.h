@@ -1,6 +1,6 @@
 /* Makes a rule for order.h a node of the exercise engine, for the tasks election and mutual-exclusion.
  *
- *     engine  <-- node protocol -->  this adapter  <-- lab/base/rule/rule_program.h -->  one rule for each
+ *     engine  <-- node protocol -->  this adapter  <-- lab/try/rule/rule_program.h -->  one rule for each
  * node
  *
  * ACTION_SEND becomes a message to every node, the sender included. ACTION_DELIVER becomes the output `enter`

@@ -10,12 +10,12 @@
 #include "course/adapter/rule_run.h"
 #include "course/engine/command/answer.h"
 #include "course/engine/world/calm.h"
-#include "lab/base/bridge/course.h"
-#include "lab/base/rule/rule_program.h"
-#include "lab/base/rule/rule_watch.h"
 #include "lab/base/subprocess.h"
-#include "lab/judge/report/report_page.h"
+#include "lab/bridge/course.h"
+#include "lab/report/report_page.h"
 #include "lab/try/order_search/try.h"
+#include "lab/try/rule/rule_program.h"
+#include "lab/try/rule/rule_watch.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

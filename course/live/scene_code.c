@@ -5,8 +5,8 @@
 #include "course/engine/program/source_files.h"
 #include "course/grade/base/confined_solution.h"
 #include "course/grade/base/files.h"
-#include "lab/base/rule/tried_code.h"
 #include "lab/show/live/scene/scene_list.h"
+#include "lab/try/rule/tried_code.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -20,8 +20,8 @@ wasm_folders += course/page/port lab/base/diagram
 wasm_modules := $(addprefix common/,config memory json/json json/json_scan system/path)
 wasm_modules += $(addprefix common/base/,buffer error random text words_locale)
 wasm_modules += $(addprefix lab/base/,arguments encoding program_image wrap)
-wasm_modules += lab/base/plan/schedule lab/judge/linearizability $(addprefix lab/show/live/,board scene/cue scene/scene)
-wasm_modules += lab/judge/logs/log_message lab/base/rule/tried_code course/live/board_world course/live/scene_run
+wasm_modules += lab/plan/schedule lab/judge/linearizability $(addprefix lab/show/live/,board scene/cue scene/scene)
+wasm_modules += lab/judge/logs/log_message lab/try/rule/tried_code course/live/board_world course/live/scene_run
 wasm_objects := $(patsubst %.c,$(wasm_out)/%.o,$(wildcard $(wasm_folders:=/*.c)) $(wasm_modules:=.c))
 
 # The code of `lab live` includes these. The page calls nothing that needs the library of cJSON.

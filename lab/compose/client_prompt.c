@@ -4,9 +4,9 @@
 #include "common/config.h"
 #include "common/system/file.h"
 #include "lab/base/arguments.h"
-#include "lab/base/plan/run_programs.h"
 #include "lab/compose/group_log.h"
 #include "lab/compose/manifest.h"
+#include "lab/plan/run_programs.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -2,7 +2,7 @@
 
 #include "common/base/text.h"
 #include "common/config.h"
-#include "lab/base/plan/run_programs.h"
+#include "lab/plan/run_programs.h"
 
 #include <ctype.h>
 #include <limits.h>

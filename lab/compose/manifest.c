@@ -4,8 +4,8 @@
 #include "common/log/group_folder.h"
 #include "common/memory.h"
 #include "common/system/file.h"
-#include "lab/base/plan/run_programs.h"
 #include "lab/compose/group_log.h"
+#include "lab/plan/run_programs.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>

@@ -12,7 +12,7 @@
 
 #include "common/base/error.h"
 #include "lab/base/arguments.h"
-#include "lab/base/plan/part_plan.h"
+#include "lab/plan/part_plan.h"
 
 /* ERROR_FILE. */
 int manifest_write(const char *folder, const struct arguments *members, struct error *error);

@@ -3,8 +3,8 @@
 #include "common/base/words.h"
 #include "common/system/terminal.h"
 #include "lab/judge/promise.h"
-#include "lab/judge/report/columns.h"
-#include "lab/judge/report/luck.h"
+#include "lab/report/columns.h"
+#include "lab/report/luck.h"
 #include "lab/run/race/captions.h"
 
 #include <sys/param.h>

@@ -3,7 +3,7 @@
 #define ORDEM_RACE_SCREEN_H
 
 #include "lab/compose/containers.h"
-#include "lab/judge/report/report.h"
+#include "lab/report/report.h"
 
 /* The values are the exit statuses, as in `lab demo`. */
 enum race_outcome {

@@ -3,8 +3,8 @@
 #define ORDEM_READINESS_H
 
 #include "lab/base/arguments.h"
-#include "lab/base/plan/part_plan.h"
 #include "lab/compose/group_log.h"
+#include "lab/plan/part_plan.h"
 
 enum member_state { MEMBER_IS_DOWN, MEMBER_IS_STARTING, MEMBER_IS_READY };
 

@@ -4,7 +4,7 @@
 #include "common/base/uuid.h"
 #include "common/config.h"
 #include "common/term/line_fifo.h"
-#include "lab/base/plan/run_programs.h"
+#include "lab/plan/run_programs.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -3,7 +3,7 @@
 #ifndef ORDEM_WRITER_H
 #define ORDEM_WRITER_H
 
-#include "lab/base/plan/part_plan.h"
+#include "lab/plan/part_plan.h"
 #include "lab/run/child.h"
 #include "lab/run/race/tracker.h"
 

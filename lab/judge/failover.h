@@ -3,8 +3,8 @@
 #ifndef ORDEM_FAILOVER_H
 #define ORDEM_FAILOVER_H
 
-#include "lab/base/plan/run_options.h"
 #include "lab/judge/judge.h"
+#include "lab/plan/run_options.h"
 
 /* Fills the verdict; the caller frees its explanation. Returns nullptr, or the reason why the failover test
  * shows nothing. */

@@ -2,8 +2,8 @@
  *
  * Each cause has a function. If the logs show that cause, the function appends its clause, cites the lines
  * and returns true. explain_loss tries them in turn, from the most direct evidence to the least. */
-#include "lab/base/plan/part_plan.h"
 #include "lab/judge/judge_parts.h"
+#include "lab/plan/part_plan.h"
 
 struct missing {
     struct verdict *verdict;

@@ -2,8 +2,8 @@
 #ifndef ORDEM_PROMISE_H
 #define ORDEM_PROMISE_H
 
-#include "lab/base/plan/run_options.h"
 #include "lab/judge/judge.h"
+#include "lab/plan/run_options.h"
 
 /* A promise as a column of the guarantee matrix. */
 struct promise_column {

@@ -1,7 +1,7 @@
 #include "lab/judge/run_cost.h"
 
 #include "common/base/words.h"
-#include "lab/base/plan/part_plan.h"
+#include "lab/plan/part_plan.h"
 
 #include <assert.h>
 

@@ -7,9 +7,9 @@
 #ifndef ORDEM_BROKER_H
 #define ORDEM_BROKER_H
 
-#include "lab/base/stopwatch.h"
 #include "lab/run/child.h"
 #include "lab/run/ports.h"
+#include "lab/run/stopwatch.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 
 #include "common/base/words.h"
 #include "common/system/file.h"
-#include "lab/base/plan/short_program.h"
+#include "lab/plan/short_program.h"
 
 #include <glob.h>
 #include <stdio.h>

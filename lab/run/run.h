@@ -3,7 +3,7 @@
 #ifndef ORDEM_RUN_H
 #define ORDEM_RUN_H
 
-#include "lab/base/plan/run_options.h"
+#include "lab/plan/run_options.h"
 
 /* Executes a run, with a progress bar on a terminal. Returns 0, RUN_INTERRUPTED or an error. All its
  * processes have ended by then. Sets `was_staged` in the options. */

@@ -2,7 +2,7 @@
  * count and evidence. */
 #include "lab/judge/judge.h"
 #include "lab/judge/logs/log_record.h"
-#include "lab/judge/report/report.h"
+#include "lab/report/report.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <fcntl.h>

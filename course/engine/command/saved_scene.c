@@ -5,7 +5,7 @@
 #include "common/system/file.h"
 #include "course/engine/command/scene_text.h"
 #include "course/engine/world/replay.h"
-#include "lab/base/rule/tried_code.h"
+#include "lab/try/rule/tried_code.h"
 
 #define PROGRAM_FOLDER "program"
 

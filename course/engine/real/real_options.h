@@ -5,7 +5,7 @@
 #include "common/net/faults/faults.h"
 #include "course/engine/exercise/exercise.h"
 #include "lab/base/arguments.h"
-#include "lab/base/plan/schedule.h"
+#include "lab/plan/schedule.h"
 
 /* In a schedule, this name stands for the node that the last output of this type names or comes from. */
 #define REAL_LEADER "leader"

@@ -3,7 +3,7 @@
 #include "common/base/words.h"
 #include "common/system/directory.h"
 #include "course/grade/base/files.h"
-#include "lab/base/plan/short_program.h"
+#include "lab/plan/short_program.h"
 #include "lab/try/short/level_file.h"
 
 #include <stdlib.h>

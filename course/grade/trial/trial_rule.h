@@ -1,6 +1,6 @@
 /* Compiles a submitted rule in C, Python or Java, and tries it in the simulation.
  *
- * The rule runs in the sandbox, as a program that answers events with actions (lab/base/rule/rule_program.h).
+ * The rule runs in the sandbox, as a program that answers events with actions (lab/try/rule/rule_program.h).
  */
 #ifndef ORDEM_TRIAL_RULE_H
 #define ORDEM_TRIAL_RULE_H

@@ -6,7 +6,7 @@
 #include "course/grade/trial/trial_node.h"
 #include "course/grade/trial/trial_rule.h"
 #include "course/grade/trial/trial_short.h"
-#include "lab/base/rule/rule_program.h"
+#include "lab/try/rule/rule_program.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The parser of scenes looks up the parts and their guarantees. The page plays only exercises, so it finds
  * none. */
-#include "lab/base/plan/part_plan.h"
 #include "lab/judge/judge.h"
+#include "lab/plan/part_plan.h"
 
 const struct part_plan *part_plan_find(const char *)
 {

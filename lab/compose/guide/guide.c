@@ -4,11 +4,11 @@
 #include "common/config.h"
 #include "common/log/group_folder.h"
 #include "common/system/clock.h"
-#include "lab/base/plan/short_program.h"
 #include "lab/compose/guide/guide_steps.h"
 #include "lab/compose/guide/post_table.h"
 #include "lab/compose/guide/replica_table.h"
 #include "lab/compose/manifest.h"
+#include "lab/plan/short_program.h"
 #include "lab/run/run_host.h"
 
 #include <getopt.h>

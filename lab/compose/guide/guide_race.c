@@ -2,8 +2,8 @@
 
 #include "common/config.h"
 #include "common/system/file.h"
-#include "lab/base/plan/faults_file.h"
 #include "lab/compose/manifest.h"
+#include "lab/plan/faults_file.h"
 
 #include <unistd.h>
 

@@ -6,7 +6,7 @@
 
 #include "lab/compose/guide/guide_race.h"
 #include "lab/compose/readiness.h"
-#include "lab/judge/report/report_page.h"
+#include "lab/report/report_page.h"
 
 struct guide_steps {
     struct page page;

@@ -11,7 +11,7 @@
 #define ORDEM_POST_TABLE_H
 
 #include "lab/judge/logs/log_record.h"
-#include "lab/judge/report/columns.h"
+#include "lab/report/columns.h"
 
 enum { POST_OF_NEWEST_EPOCH, POST_OF_OLDER_EPOCH, POSTS_FOLLOWED };
 

@@ -3,7 +3,7 @@
 #include "common/base/words.h"
 #include "lab/base/shortening.h"
 #include "lab/compose/guide/key_verdict.h"
-#include "lab/judge/report/columns.h"
+#include "lab/report/columns.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -15,7 +15,7 @@
 #define ORDEM_REPLICA_TABLE_H
 
 #include "lab/compose/guide/replica_values.h"
-#include "lab/judge/report/report_page.h"
+#include "lab/report/report_page.h"
 
 /* Prints the keys that have news, and older ones on which the replicas do not agree. `is_running` has an
  * entry for each replica; the table compares only those that run. */

@@ -2,8 +2,8 @@
 
 #include "common/system/directory.h"
 #include "common/system/file.h"
-#include "lab/base/plan/run_programs.h"
-#include "lab/base/rule/rule_failure.h"
+#include "lab/plan/rule_failure.h"
+#include "lab/plan/run_programs.h"
 
 #include <errno.h>
 #include <fcntl.h>

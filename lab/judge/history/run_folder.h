@@ -2,8 +2,8 @@
 #ifndef ORDEM_RUN_FOLDER_H
 #define ORDEM_RUN_FOLDER_H
 
-#include "lab/base/plan/run_options.h"
 #include "lab/judge/history/log_source.h"
+#include "lab/plan/run_options.h"
 
 /* Creates options->directory, and locks it until this program exits. Without a directory, it chooses
  * runs/NAME-seedN. If another run has locked that folder, it appends "-2", "-3" and so on. */

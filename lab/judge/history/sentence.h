@@ -1,6 +1,6 @@
 /* Builds translated sentences about the events of a history. */
-#ifndef ORDEM_SENTENCE_H
-#define ORDEM_SENTENCE_H
+#ifndef ORDEM_HISTORY_SENTENCE_H
+#define ORDEM_HISTORY_SENTENCE_H
 
 #include "lab/judge/history/history.h"
 

@@ -2,8 +2,8 @@
  * 1 to 4, and sets PART. It carries out the actions of the rules, as the part's main.c does. */
 #include "order.h"
 
-#include "lab/base/plan/abilities.h"
 #include "lab/lesson/nodes/module.h"
+#include "lab/plan/abilities.h"
 
 #if PART_HAS(SEQUENCER)
 #include "sequencer.h"

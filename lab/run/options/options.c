@@ -5,12 +5,12 @@
 #include "common/log/group_folder.h"
 #include "common/system/program.h"
 #include "common/system/terminal.h"
-#include "lab/base/plan/fault_defaults.h"
-#include "lab/base/plan/run_description.h"
-#include "lab/base/plan/short_program.h"
-#include "lab/base/rule/rule_source.h"
 #include "lab/judge/history/run_folder.h"
-#include "lab/judge/report/report_page.h"
+#include "lab/plan/fault_defaults.h"
+#include "lab/plan/rule_source.h"
+#include "lab/plan/run_description.h"
+#include "lab/plan/short_program.h"
+#include "lab/report/report_page.h"
 #include "lab/run/options/program_notice.h"
 
 #include <errno.h>

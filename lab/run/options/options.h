@@ -3,9 +3,9 @@
 #ifndef ORDEM_OPTIONS_H
 #define ORDEM_OPTIONS_H
 
-#include "lab/base/plan/program_choice.h"
-#include "lab/base/plan/run_options.h"
 #include "lab/judge/judge.h"
+#include "lab/plan/program_choice.h"
+#include "lab/plan/run_options.h"
 
 #include <stdio.h>
 

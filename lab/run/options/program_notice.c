@@ -4,8 +4,8 @@
 #include "common/system/file.h"
 #include "common/system/program.h"
 #include "lab/base/arguments.h"
-#include "lab/base/plan/run_programs.h"
-#include "lab/base/plan/short_program.h"
+#include "lab/plan/run_programs.h"
+#include "lab/plan/short_program.h"
 
 #include <errno.h>
 #include <glob.h>

@@ -3,7 +3,7 @@
 #ifndef ORDEM_PROGRAM_NOTICE_H
 #define ORDEM_PROGRAM_NOTICE_H
 
-#include "lab/base/plan/part_plan.h"
+#include "lab/plan/part_plan.h"
 
 /* A command that is about to use a part's full program. */
 struct program_use {

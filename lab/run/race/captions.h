@@ -3,8 +3,8 @@
 #ifndef ORDEM_RACE_CAPTIONS_H
 #define ORDEM_RACE_CAPTIONS_H
 
-#include "lab/base/plan/run_options.h"
 #include "lab/judge/history/history.h"
+#include "lab/plan/run_options.h"
 #include "lab/run/race/tracker.h"
 
 /* Whether the replicas applied the racing writes, or the third one, and whether they converged. */

@@ -4,7 +4,7 @@
 #include "common/json/document.h"
 #include "common/memory.h"
 #include "common/net/faults/faults.h"
-#include "lab/base/plan/part_plan.h"
+#include "lab/plan/part_plan.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #ifndef ORDEM_RACE_SCRIPT_H
 #define ORDEM_RACE_SCRIPT_H
 
-#include "lab/base/plan/run_options.h"
+#include "lab/plan/run_options.h"
 #include "lab/run/race/steps.h"
 
 /* The lab chooses the order at each replica. Sets `was_reversed`. */

@@ -6,11 +6,11 @@
 #ifndef ORDEM_RACE_STEPS_H
 #define ORDEM_RACE_STEPS_H
 
-#include "lab/base/plan/faults_file.h"
-#include "lab/base/plan/part_plan.h"
-#include "lab/base/stopwatch.h"
+#include "lab/plan/faults_file.h"
+#include "lab/plan/part_plan.h"
 #include "lab/run/race/held.h"
 #include "lab/run/race/tracker.h"
+#include "lab/run/stopwatch.h"
 
 #define RACE_STEP_MS    10000 /* the longest wait for a step, on a machine that is not slow */
 #define RACE_IN_VAIN_MS 2000  /* the wait for a write that the group is not expected to deliver */

@@ -8,7 +8,7 @@
 #ifndef ORDEM_DEMO_H
 #define ORDEM_DEMO_H
 
-#include "lab/judge/tables/matrix.h"
+#include "lab/report/tables/matrix.h"
 #include "lab/run/options/options.h"
 #include "lab/run/run_host.h"
 #include "lab/show/demo/sides.h"

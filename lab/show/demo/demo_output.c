@@ -8,8 +8,8 @@
 #include "common/system/program.h"
 #include "common/system/terminal.h"
 #include "lab/base/arguments.h"
-#include "lab/base/plan/run_programs.h"
 #include "lab/base/program_image.h"
+#include "lab/plan/run_programs.h"
 
 #include <errno.h>
 #include <signal.h>

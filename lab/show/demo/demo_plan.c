@@ -3,7 +3,7 @@
 
 #include "common/config.h"
 #include "common/memory.h"
-#include "lab/base/plan/run_programs.h"
+#include "lab/plan/run_programs.h"
 #include "lab/try/short_group/short_build.h"
 
 #include <inttypes.h>

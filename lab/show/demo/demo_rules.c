@@ -2,8 +2,8 @@
 #include "lab/show/demo/demo.h"
 
 #include "common/system/file.h"
-#include "lab/base/rule/rule_failure.h"
-#include "lab/base/rule/rule_source.h"
+#include "lab/plan/rule_failure.h"
+#include "lab/plan/rule_source.h"
 #include "lab/run/group.h"
 #include "lab/try/builder/rule_file.h"
 

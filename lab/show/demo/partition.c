@@ -1,6 +1,6 @@
 #include "lab/show/demo/partition.h"
 
-#include "lab/judge/report/columns.h"
+#include "lab/report/columns.h"
 
 static bool is_value(const struct history *history, uint32_t value, enum partition_side side)
 {

@@ -3,8 +3,8 @@
 #define ORDEM_DEMO_PARTITION_H
 
 #include "common/json/document.h"
-#include "lab/base/plan/run_options.h"
-#include "lab/judge/report/report.h"
+#include "lab/plan/run_options.h"
+#include "lab/report/report.h"
 
 enum partition_outcome {
     PARTITION_UNKNOWN,

@@ -2,9 +2,9 @@
 
 #include "common/base/words.h"
 #include "common/system/file.h"
-#include "lab/base/plan/run_description.h"
 #include "lab/judge/history/run_folder.h"
-#include "lab/judge/report/columns.h"
+#include "lab/plan/run_description.h"
+#include "lab/report/columns.h"
 #include "lab/run/child.h"
 
 /* ---- the writes of a stage ---- */

@@ -3,7 +3,7 @@
 #ifndef ORDEM_SIDES_H
 #define ORDEM_SIDES_H
 
-#include "lab/judge/tables/matrix.h"
+#include "lab/report/tables/matrix.h"
 #include "lab/run/options/options.h"
 #include "lab/run/race/captions.h"
 #include "lab/show/demo/partition.h"

@@ -3,7 +3,7 @@
 #include "common/base/words.h"
 #include "lab/base/arguments.h"
 #include "lab/base/program_image.h"
-#include "lab/judge/report/columns.h"
+#include "lab/report/columns.h"
 #include "lab/run/staged_race.h"
 #include "lab/show/demo/sides.h"
 

@@ -1,7 +1,7 @@
 #include "lab/show/live/backend.h"
 
 #include "common/base/words.h"
-#include "lab/base/bridge/course.h"
+#include "lab/bridge/course.h"
 
 #define DIAGRAM_EVENTS 120 /* a longer scene shows its end */
 

@@ -9,7 +9,7 @@
 #define ORDEM_BACKEND_H
 
 #include "lab/base/diagram/diagram.h"
-#include "lab/base/plan/run_options.h"
+#include "lab/plan/run_options.h"
 #include "lab/run/run_host.h"
 #include "lab/show/live/board.h"
 

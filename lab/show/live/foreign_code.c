@@ -1,7 +1,7 @@
 #include "lab/show/live/foreign_code.h"
 
 #include "common/base/words.h"
-#include "lab/base/bridge/course.h"
+#include "lab/bridge/course.h"
 #include "lab/try/builder/rule_copy.h"
 #include "lab/try/builder/try_cluster.h"
 

@@ -1,7 +1,7 @@
 #include "lab/show/live/recording.h"
 
 #include "lab/base/diagram/diagram.h"
-#include "lab/judge/html/page_policy.h"
+#include "lab/report/html/page_policy.h"
 
 /* The directives that this page adds to those of page_policy_add. */
 #define LIVE_POLICY "base-uri 'none'; img-src data:; connect-src 'self'"

@@ -1,9 +1,9 @@
-/* The lines of a level's file (lab/base/plan/level_line.h), on the real processes of a short program. The
+/* The lines of a level's file (lab/plan/level_line.h), on the real processes of a short program. The
  * file's `kill` and `restart` are those of failures.h. */
 #ifndef ORDEM_PLAY_LEVEL_LINES_H
 #define ORDEM_PLAY_LEVEL_LINES_H
 
-#include "lab/base/plan/level_line.h"
+#include "lab/plan/level_line.h"
 #include "lab/show/live/steering.h"
 #include "lab/show/play/consoles.h"
 #include "lab/show/play/shared_output.h"

@@ -4,12 +4,12 @@
 #include "common/config.h"
 #include "common/system/directory.h"
 #include "lab/base/arguments.h"
-#include "lab/base/plan/short_program.h"
 #include "lab/base/program_image.h"
-#include "lab/base/rule/rule_program.h"
-#include "lab/base/rule/rule_source.h"
+#include "lab/plan/rule_source.h"
+#include "lab/plan/short_program.h"
 #include "lab/try/builder/rule_recipe.h"
 #include "lab/try/builder/try_program.h"
+#include "lab/try/rule/rule_program.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Turns a rule in one file of C, Python or Java into a program that answers events
- * (lab/base/rule/rule_program.h). If the rule fails or hangs, that program reports its line
- * (lab/base/rule/rule_failure.h). */
+ * (lab/try/rule/rule_program.h). If the rule fails or hangs, that program reports its line
+ * (lab/plan/rule_failure.h). */
 #ifndef ORDEM_RULE_FILE_H
 #define ORDEM_RULE_FILE_H
 

@@ -2,13 +2,13 @@
 
 #include "common/base/words.h"
 #include "common/system/program.h"
-#include "lab/base/bridge/course.h"
-#include "lab/base/plan/run_options.h"
-#include "lab/base/plan/run_programs.h"
-#include "lab/base/plan/short_program.h"
-#include "lab/base/plan/source_paths.h"
 #include "lab/base/program_image.h"
 #include "lab/base/subprocess.h"
+#include "lab/bridge/course.h"
+#include "lab/plan/run_options.h"
+#include "lab/plan/run_programs.h"
+#include "lab/plan/short_program.h"
+#include "lab/plan/source_paths.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,14 +3,14 @@
 #include "common/base/words.h"
 #include "common/system/directory.h"
 #include "lab/base/encoding.h"
-#include "lab/base/plan/run_programs.h"
-#include "lab/base/plan/short_program.h"
-#include "lab/base/rule/rule_program.h"
-#include "lab/base/rule/rule_source.h"
-#include "lab/base/rule/rule_watch.h"
+#include "lab/plan/rule_source.h"
+#include "lab/plan/run_programs.h"
+#include "lab/plan/short_program.h"
 #include "lab/try/builder/rule_copy.h"
 #include "lab/try/builder/rule_file.h"
 #include "lab/try/order_search/try.h"
+#include "lab/try/rule/rule_program.h"
+#include "lab/try/rule/rule_watch.h"
 
 #include <errno.h>
 #include <fcntl.h>

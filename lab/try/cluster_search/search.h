@@ -2,8 +2,8 @@
 #ifndef ORDEM_CLUSTER_SEARCH_H
 #define ORDEM_CLUSTER_SEARCH_H
 
-#include "lab/base/screen.h"
 #include "lab/try/cluster_search/cluster.h"
+#include "lab/try/order_search/screen.h"
 #include "lab/try/order_search/try.h"
 
 #define SHARES 4 /* the runs are divided among this many processes */

@@ -2,7 +2,7 @@
 #include "lab/try/harness/checks.h"
 
 #include "common/base/words.h"
-#include "lab/base/plan/abilities.h"
+#include "lab/plan/abilities.h"
 #include "order.h"
 
 #include <stdio.h>

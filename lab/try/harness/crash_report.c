@@ -2,7 +2,7 @@
 
 #include "common/base/text.h"
 #include "common/base/words.h"
-#include "lab/base/rule/rule_failure.h"
+#include "lab/plan/rule_failure.h"
 
 #include <errno.h>
 #include <execinfo.h>

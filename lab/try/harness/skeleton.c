@@ -1,5 +1,5 @@
 /* An order.c whose functions do nothing. A handout has the lines of its part, from the second #include on. */
-#include "lab/base/plan/abilities.h"
+#include "lab/plan/abilities.h"
 
 #include "order.h"
 

@@ -12,7 +12,7 @@ import java.util.stream.*;
  * Runs a rule in Java. If the rule fails or hangs, it reports FILE:LINE and the problem.
  *
  * <p>Usage: RuleMain FILE CLASSES. FILE is the name of the source, and CLASSES is the folder of its classes.
- * The variables are those of lab/base/rule/rule_program.h, rule_failure.h and rule_watch.h.
+ * The variables are those of lab/try/rule/rule_program.h, rule_failure.h and rule_watch.h.
  */
 public class RuleMain {
     private static final long ALARM_MS = 1000 * Long.parseLong(setting("ORDEM_RULE_ALARM", "0"));

@@ -3,10 +3,10 @@
 #include "order.h"
 
 #include "common/json/json.h"
-#include "lab/base/plan/abilities.h"
-#include "lab/base/rule/rule_answer.h"
-#include "lab/base/rule/rule_message.h"
-#include "lab/base/rule/rule_program.h"
+#include "lab/plan/abilities.h"
+#include "lab/try/rule/rule_answer.h"
+#include "lab/try/rule/rule_message.h"
+#include "lab/try/rule/rule_program.h"
 
 static struct buffer fields; /* of the next event, as JSON members */
 static struct rule_host host;

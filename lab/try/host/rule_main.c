@@ -1,14 +1,14 @@
-/* Runs a rule in C as a separate program (lab/base/rule/rule_program.h), so that `lab grade` can isolate it
+/* Runs a rule in C as a separate program (lab/try/rule/rule_program.h), so that `lab grade` can isolate it
  * from the judge. Compiled with the submission's order.h; PART names the part. */
 #include "order.h"
 
 #include "common/config.h"
 #include "common/json/json.h"
 #include "common/json/json_scan.h"
-#include "lab/base/plan/abilities.h"
-#include "lab/base/rule/rule_answer.h"
-#include "lab/base/rule/rule_program.h"
+#include "lab/plan/abilities.h"
 #include "lab/try/harness/checks.h"
+#include "lab/try/rule/rule_answer.h"
+#include "lab/try/rule/rule_program.h"
 
 #include <malloc.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
-#include "lab/base/rule/rule_program.h"
+#include "lab/try/rule/rule_program.h"
 
 #include <stdlib.h>
 

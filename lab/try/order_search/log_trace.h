@@ -2,7 +2,7 @@
 #ifndef ORDEM_LOG_TRACE_H
 #define ORDEM_LOG_TRACE_H
 
-#include "lab/judge/report/report_page.h"
+#include "lab/report/report_page.h"
 #include "lab/try/order_search/try.h"
 
 /* Prints one log line as a sentence. Events without a sentence print nothing. */

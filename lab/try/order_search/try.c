@@ -8,12 +8,12 @@
 #include "common/config.h"
 #include "common/system/file.h"
 #include "common/system/terminal.h"
-#include "lab/base/rule/rule_program.h"
-#include "lab/judge/tables/matrix.h"
+#include "lab/report/tables/matrix.h"
 #include "lab/try/order_search/log_trace.h"
 #include "lab/try/order_search/try_answer.h"
 #include "lab/try/order_search/try_saved.h"
 #include "lab/try/order_search/try_search.h"
+#include "lab/try/rule/rule_program.h"
 
 #include <fcntl.h>
 #include <malloc.h>

@@ -3,14 +3,14 @@
 #include "common/base/words.h"
 #include "common/system/file.h"
 #include "lab/base/program_image.h"
-#include "lab/base/rule/rule_program.h"
-#include "lab/base/rule/rule_source.h"
-#include "lab/base/rule/rule_watch.h"
-#include "lab/base/screen.h"
+#include "lab/plan/rule_source.h"
 #include "lab/try/harness/checks.h"
 #include "lab/try/order_search/log_trace.h"
+#include "lab/try/order_search/screen.h"
 #include "lab/try/order_search/try_saved.h"
 #include "lab/try/order_search/try_search.h"
+#include "lab/try/rule/rule_program.h"
+#include "lab/try/rule/rule_watch.h"
 
 #include <inttypes.h>
 #include <signal.h>

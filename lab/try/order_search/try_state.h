@@ -2,7 +2,7 @@
 #ifndef ORDEM_RULES_TRY_STATE_H
 #define ORDEM_RULES_TRY_STATE_H
 
-#include "lab/judge/report/report_page.h"
+#include "lab/report/report_page.h"
 #include "lab/try/order_search/try.h"
 
 #include <limits.h>

@@ -1,7 +1,7 @@
 /* The part of the simulation that is linked into each copy of the program. Compiled once for each part, which
  * PART names. */
 #include "common/hold_back.h"
-#include "lab/base/plan/abilities.h"
+#include "lab/plan/abilities.h"
 #include "lab/try/harness/checks.h"
 #include "lab/try/parts/simulation.h"
 

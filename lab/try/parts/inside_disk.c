@@ -1,6 +1,6 @@
 /* Parte 4's update_log.h on a simulated disk, which survives a crash. A write is a step of its own. Like
  * inside.c, this file is compiled once for each part, and linked into each copy of the program. */
-#include "lab/base/plan/abilities.h"
+#include "lab/plan/abilities.h"
 #include "lab/try/parts/simulation.h"
 
 #if PART_HAS(LEADER)

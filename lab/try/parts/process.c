@@ -7,8 +7,8 @@
 #include "common/loop/runtime.h"
 #include "common/stamp.h"
 #include "common/system/clock.h"
-#include "lab/base/rule/rule_program.h"
 #include "lab/try/parts/simulation.h"
+#include "lab/try/rule/rule_program.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

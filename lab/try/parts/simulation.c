@@ -7,7 +7,7 @@
 
 #include "common/base/words.h"
 #include "common/loop/runtime.h"
-#include "lab/base/plan/run_options.h"
+#include "lab/plan/run_options.h"
 
 #define STEPS_MAX 20000 /* a longer run counts as endless */
 

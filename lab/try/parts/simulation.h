@@ -18,7 +18,7 @@
 #define ORDEM_LAB_SIMULATION_H
 
 #include "common/base/random.h"
-#include "lab/base/plan/abilities.h"
+#include "lab/plan/abilities.h"
 #include "lab/try/order_search/try.h"
 
 struct grpc_call;
@@ -81,7 +81,7 @@ struct sim_process {
 
 extern struct simulation {
     const char *part_name; /* of the part that is linked */
-    unsigned abilities;    /* of that part (lab/base/plan/abilities.h) */
+    unsigned abilities;    /* of that part (lab/plan/abilities.h) */
     bool is_exercise;
     bool is_disguised; /* this run differs in values and ticks, so that a rule cannot rely on their pattern */
     struct try_trial *trial;

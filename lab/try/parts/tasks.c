@@ -1,6 +1,6 @@
 /* The main function of a simulation. It tries a part with an order.c, or one of two exercises on Parte 2. */
 #include "common/system/file.h"
-#include "lab/base/plan/part_plan.h"
+#include "lab/plan/part_plan.h"
 #include "lab/try/harness/checks.h"
 #include "lab/try/parts/simulation.h"
 

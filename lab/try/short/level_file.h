@@ -4,7 +4,7 @@
 #define ORDEM_SHORT_LEVEL_FILE_H
 
 #include "common/base/error.h"
-#include "lab/base/plan/level_line.h"
+#include "lab/plan/level_line.h"
 #include "lab/try/short/levels.h"
 
 #define LEVEL_FILE_LINES_MAX 100 /* without comments and empty lines */

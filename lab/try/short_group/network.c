@@ -10,7 +10,7 @@
 #include "common/net/faults/fault_link.h"
 #include "common/short/lab_network.h"
 #include "common/system/clock.h"
-#include "lab/base/plan/short_program.h"
+#include "lab/plan/short_program.h"
 #include "lab/try/harness/crash_report.h"
 #include "lab/try/short_group/punctuality.h"
 

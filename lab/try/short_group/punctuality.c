@@ -3,7 +3,7 @@
 #include "common/base/min_max.h"
 #include "common/config.h"
 #include "common/system/clock.h"
-#include "lab/base/plan/short_program.h"
+#include "lab/plan/short_program.h"
 
 #include <uv.h>
 

@@ -1,8 +1,8 @@
 #include "lab/try/short_group/short_build.h"
 
 #include "common/config.h"
-#include "lab/base/plan/run_programs.h"
-#include "lab/base/plan/short_program.h"
+#include "lab/plan/run_programs.h"
+#include "lab/plan/short_program.h"
 #include "lab/try/builder/try_build.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef ORDEM_SHORT_BUILD_H
 #define ORDEM_SHORT_BUILD_H
 
-#include "lab/base/plan/run_options.h"
+#include "lab/plan/run_options.h"
 
 #include <limits.h>
 

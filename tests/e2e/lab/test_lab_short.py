@@ -196,7 +196,7 @@ def test_only_a_command_that_died_with_the_sequencer_is_excused():
 
 
 def test_the_lab_knows_the_original_of_each_short_program():
-    table = Path(ROOT, "lab/base/plan/short_program.c").read_text()
+    table = Path(ROOT, "lab/plan/short_program.c").read_text()
     for part, path in SOURCES.items():
         fnv = 0xCBF29CE484222325
         for byte in path.read_bytes():

@@ -4,7 +4,7 @@
 #include "common/json/json.h"
 #include "common/memory.h"
 #include "common/system/clock.h"
-#include "lab/base/plan/workload.h"
+#include "lab/plan/workload.h"
 #include "parte1-multicast/order.h"
 #include "tests/sim/judge/made_logs.h"
 

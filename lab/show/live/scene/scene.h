@@ -6,7 +6,7 @@
 #include "common/base/buffer.h"
 #include "common/base/error.h"
 #include "common/json/document.h"
-#include "lab/base/plan/part_plan.h"
+#include "lab/plan/part_plan.h"
 
 #include <limits.h>
 

@@ -2,9 +2,9 @@
 
 #include "common/memory.h"
 #include "common/system/file.h"
-#include "lab/base/bridge/course.h"
-#include "lab/base/plan/run_options.h"
-#include "lab/base/plan/run_programs.h"
+#include "lab/bridge/course.h"
+#include "lab/plan/run_options.h"
+#include "lab/plan/run_programs.h"
 
 #include <dirent.h>
 #include <fnmatch.h>

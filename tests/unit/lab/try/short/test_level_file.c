@@ -1,4 +1,4 @@
-/* lab/try/short/level_file and lab/base/plan/level_line: levels as teachers type and save them. */
+/* lab/try/short/level_file and lab/plan/level_line: levels as teachers type and save them. */
 #include "lab/try/short/level_file.h"
 
 #include "common/base/random.h"
