@@ -15,14 +15,11 @@ $(page_tools): course/page/package.json course/page/package-lock.json | ready
 
 # ---- the engine as WebAssembly ----
 
-wasm_folders := $(addprefix course/engine/,base command exercise program score search story system/catalogue nemesis world)
-wasm_folders += course/page/port lab/base/diagram
-wasm_modules := $(addprefix common/,config memory json/json json/json_scan system/path)
-wasm_modules += $(addprefix common/base/,buffer error random text words_locale)
-wasm_modules += $(addprefix lab/base/,arguments encoding program_image wrap)
-wasm_modules += lab/plan/schedule lab/judge/linearizability $(addprefix lab/show/live/,board scene/cue scene/scene)
-wasm_modules += lab/judge/logs/log_message lab/try/rule/tried_code course/live/board_world course/live/scene_run
-wasm_objects := $(patsubst %.c,$(wasm_out)/%.o,$(wildcard $(wasm_folders:=/*.c)) $(wasm_modules:=.c))
+# The page adds its port, and the board and the scenes of `lab live`.
+wasm_sources := $(if $(wildcard course/engine/sources),$(shell sh course/engine/sources page))
+wasm_sources += $(wildcard course/page/port/*.c) common/config.c lab/judge/logs/log_message.c
+wasm_sources += $(addprefix lab/show/live/,board.c scene/cue.c scene/scene.c) course/live/board_world.c course/live/scene_run.c
+wasm_objects := $(patsubst %.c,$(wasm_out)/%.o,$(wasm_sources))
 
 # The code of `lab live` includes these. The page calls nothing that needs the library of cJSON.
 wasm_headers := $(addprefix $(wasm_out)/include/,cjson/cJSON.h utlist.h)
