@@ -68,7 +68,9 @@ def test_a_story_has_the_students_fields_the_commands_behind_ids_the_time_and_th
     for words in "clock=7 process=8 timestamp=9", "of=(SET x A)":
         assert words in story and words in report, (words, story)
     assert "begins to lead" in story and "(1.0 s later)" in story, story
-    assert re.search(r"runs its timer \(\d\d+ times in \d min\)", story) and story.count("runs its timer") == 1, story
+    assert (
+        re.search(r"runs its timer \(\d\d+ times in \d min\)", story) and story.count("runs its timer") == 1
+    ), story
     assert re.search(r"gives up after \d+ min; the next timer of node. is due in \d", story), story
 
 
@@ -101,6 +103,38 @@ def long_a_set_is_sent_if_any_message_carries_it():
             "parte1", RULE, unwrapping, SENDING, sending, JOINING, JOINING + "control_listen(unwrap);"
         )
         assert finding in result_of("parte1", source, "fifo", runs=200)["story"]
+
+
+def long_a_set_is_sent_also_as_lines_of_a_string():
+    sending = r"""char lines[999];
+        snprintf(lines, sizeof lines, "%s\n%s\n%s", command_string(command, "message_uuid"),
+                 command_string(command, "key"), command_string(command, "value"));
+        cJSON *parcel = control_new("parcel");
+        cJSON_AddStringToObject(parcel, "lines", lines);
+        multicast_send(parcel);"""
+    unwrapping = r"""#include <string.h>
+        static void unwrap(cJSON *parcel) {
+        char *id = strtok(strdup(command_string(parcel, "lines")), "\n"), *key = strtok(NULL, "\n");
+        cJSON *command = command_new(command_string(parcel, "sender_id"), key, strtok(NULL, "\n"));
+        cJSON_ReplaceItemInObject(command, "message_uuid", cJSON_CreateString(id));
+        node_deliver(command); }"""
+    source = edited(
+        "parte1", RULE, unwrapping, SENDING, sending, JOINING, JOINING + "control_listen(unwrap);"
+    )
+    assert "sent them in the other order" in result_of("parte1", source, "fifo", runs=200)["story"]
+
+
+def long_a_message_that_is_named_like_a_value_does_not_send_a_refused_set():
+    holding = "held[seq] = cJSON_Duplicate(command, true);"
+    subscribing = "broker_subscribe(receive);"
+    source = edited(
+        "parte4",
+        *(RULE, "static void ignore(cJSON *message) { (void)message; }"),
+        *(holding, holding + 'broker_broadcast(control_new("A"));'),
+        *(subscribing, subscribing + "control_listen(ignore);"),
+    )
+    result = result_of("parte4", source, "order", runs=200)
+    assert result["outcome"] == "holds", result
 
 
 # ---- levels that are files ----

@@ -166,25 +166,37 @@ bool stores_have_unaccepted_set(void)
     return false;
 }
 
-/* True if the message has the first word of a SET's value, and not as the name of a field. So a SET may
- * travel in any form: as a command, in a log inside a control message, or in a string. */
-static bool carries(struct text message, unsigned set)
+/* In JSON, a word may also follow an escape such as \n. */
+static bool begins_word(struct text message, const char *at)
 {
-    const char *value = conditions_text(set);
-    const size_t length = strcspn(value, " ,");
+    const size_t before = (size_t)(at - message.bytes);
+
+    return before == 0 || !isalnum((unsigned char)at[-1]) || (before >= 2 && at[-2] == '\\');
+}
+
+/* True if the message has the first word of this text. */
+static bool has_word(struct text message, const char *text, bool may_name_field)
+{
+    const size_t length = strcspn(text, " ,");
     const char *end = message.bytes + message.length;
     const char *at = message.bytes;
 
-    for (; (at = memmem(at, (size_t)(end - at), value, length)) != nullptr; at++) {
+    for (; (at = memmem(at, (size_t)(end - at), text, length)) != nullptr; at++) {
         struct text after = {at + length, (size_t)(end - at) - length};
-        bool begins_word = at == message.bytes || !isalnum((unsigned char)at[-1]);
         bool ends_word = after.length == 0 || !isalnum((unsigned char)after.bytes[0]);
 
-        if (begins_word && ends_word && !text_skip(&after, "\":")) {
+        if (begins_word(message, at) && ends_word && (may_name_field || !text_skip(&after, "\":"))) {
             return true;
         }
     }
     return false;
+}
+
+/* A SET may travel in any form: as a command, in a log inside a control message, or in a string. Its value
+ * alone is not enough, because a program may call its acknowledgement "A". */
+static bool carries(struct text message, unsigned set)
+{
+    return has_word(message, conditions_text(set), false) && has_word(message, key_of(set), true);
 }
 
 static void note_send(unsigned process, struct text message)
