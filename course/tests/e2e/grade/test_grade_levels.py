@@ -63,6 +63,7 @@ def long_each_level_earns_its_points_also_after_its_file_has_moved():
         assert status == 0 and column(rows, "points") == {"ana": "9.5", "bia": "2"}, text
         assert column(rows, "my secret.level") == {"ana": "holds", "bia": "violated"}, rows
         assert "--level 'my secret.level' --seed 7" in page(folder, "bia")
+        assert "may be secret. If you have it" in page(folder, "bia")
         assert stat.S_IMODE(os.stat(f"{folder}/out/class-levels").st_mode) == 0o700
 
         shutil.rmtree(f"{folder}/task")
