@@ -2,7 +2,10 @@
  * (rules/replication_sets.c).
  *
  * It first asks the named servers for the time, and stops if one answers. Then it asks the other servers to
- * give them up. A server that waits for them, to take over or to recover, agrees; the rest refuse. */
+ * give them up. A server that waits for them, to take over or to recover, agrees; the rest refuse.
+ *
+ * The end of a recovery may lead to a takeover that waits for the same servers. So after the first agreement,
+ * it repeats the request for a few seconds. */
 #include "common/base/container_of.h"
 #include "common/base/words.h"
 #include "common/config.h"
@@ -15,6 +18,8 @@
 #include <stdlib.h>
 
 #define ANSWER_MS 1500 /* the time that a live server has for an answer */
+#define REPEAT_MS 500
+#define REPEATS   10 /* together they outlast an election */
 
 struct give_up {
     struct chat_process process;
@@ -23,9 +28,10 @@ struct give_up {
     struct buffer names; /* "server2,server3" */
     uint64_t named;      /* the same servers as a set */
     bool second_phase;
+    bool has_agreement;
+    unsigned repeats;
     uint64_t until_ms; /* the end of the current phase */
     char refusal[300]; /* the servers' reasons, one on each line */
-    int status;
 };
 
 /* Sends a request to the named servers, or to all the others, and starts the wait for their answers. */
@@ -53,7 +59,11 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
         command->process.leaving) {
         return;
     }
-    if (answer->service != SERVICE_GIVE_UP) {
+    if (command->has_agreement) {
+        if (answer->service != SERVICE_GIVE_UP) { /* a named server has returned */
+            process_leave(&command->process);
+        }
+    } else if (answer->service != SERVICE_GIVE_UP) {
         fprintf(stderr, _("%s still answers, so it cannot be given up; it may be loading its files\n"), name);
         process_leave(&command->process);
     } else if (answer->status == STATUS_OK) {
@@ -61,8 +71,8 @@ static void on_answer(struct zmq_socket *socket, const struct text *frames, size
                  "Acknowledged writes that only they stored are lost to this chat.\n"
                  "If they return, they move these writes to a folder kept-... in their DATA_DIR.\n"),
                name, (int)command->names.length, command->names.bytes);
-        command->status = EXIT_SUCCESS;
-        process_leave(&command->process);
+        command->has_agreement = true;
+        command->until_ms = clock_monotonic_ms() + REPEAT_MS;
     } else {
         struct text why = refusal_reason(answer);
         size_t length = strlen(command->refusal);
@@ -81,10 +91,15 @@ static void on_tick(struct chat_process *process, uint64_t now_ms)
     if (!command->second_phase) {
         command->second_phase = true;
         ask(command, SERVICE_GIVE_UP, false);
-        return;
+    } else if (!command->has_agreement) {
+        fprintf(stderr, "%s%s", _("no server was given up\n"), command->refusal);
+        process_leave(process);
+    } else if (command->repeats++ < REPEATS) {
+        ask(command, SERVICE_GIVE_UP, false);
+        command->until_ms = now_ms + REPEAT_MS;
+    } else {
+        process_leave(process);
     }
-    fprintf(stderr, "%s%s", _("no server was given up\n"), command->refusal);
-    process_leave(process);
 }
 
 static int read_names(struct give_up *command, char *const names[], size_t count, struct error *error)
@@ -111,8 +126,7 @@ static int read_names(struct give_up *command, char *const names[], size_t count
 
 int give_up_main(char *const names[], size_t count)
 {
-    static struct give_up command = {.process = {.role = "give-up", .quiet = true, .on_tick = on_tick},
-                                     .status = EXIT_FAILURE};
+    static struct give_up command = {.process = {.role = "give-up", .quiet = true, .on_tick = on_tick}};
     const struct zmq_options options = {.type = ZMQ_DEALER};
     struct error error;
 
@@ -125,5 +139,5 @@ int give_up_main(char *const names[], size_t count)
     ask(&command, SERVICE_CLOCK, true);
     process_run(&command.process);
     buffer_free(&command.names);
-    return command.status;
+    return command.has_agreement ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,7 +2,8 @@
  *
  * The primary acknowledges a write once every in-sync backup has it. A server answers a read from its own
  * data, unless it may lack acknowledged changes; then it forwards the read to the primary. If it knows no
- * primary, it answers with possibly stale data, so reads continue while no server can write. */
+ * primary, it answers with possibly stale data, so reads continue while no server can write. An empty server
+ * leaves those reads to the peers that have the chat. */
 #include "parte5-chat/server/server.h"
 
 #include "parte5-chat/wire/refusal.h"
@@ -71,11 +72,15 @@ void server_forward_or_refuse(struct server *server, const struct client_request
 /* Without a known leader, the answer may be stale. */
 static void forward_or_read(struct server *server, const struct client_request *request)
 {
+    bool is_empty = chat_last_seq(&server->chat) == CHANGE_NO_SEQ;
+
     if (forward(server, request)) {
         return;
     }
     if (server->replication.awaited != 0) { /* the leader may be about to reconnect */
         server_refuse(server, request, CHAT_NO_PRIMARY);
+    } else if (is_empty && replication_joins_a_chat(&server->replication)) {
+        server_refuse(server, request, server_refusal_reason(server));
     } else {
         server_answer_read(server, request);
     }

@@ -108,6 +108,37 @@ def test_a_primary_that_has_lost_its_folder_waits_for_the_server_with_the_last_p
         assert posts_in(chat.same_data()) == ["at server1 and server2", "later"]
 
 
+def restart_an_empty_server1_without_server3(chat, client):
+    for number in chat.servers:
+        wait_for_promise(folder_of(chat, number))
+    create_ana_and_geral(client)
+    post(client, "first")
+    chat.same_data()
+    for server in chat.servers.values():
+        server.kill()
+    shutil.rmtree(folder_of(chat, 1))
+
+    chat.start_server(1)
+    chat.start_server(2)
+    wait_for_refusal(client, "until server1 has recovered its data; it waits for: server3")
+
+
+def test_an_empty_server_answers_no_read_if_a_peer_has_the_chat():
+    with Chat() as chat, chat.client() as client:
+        restart_an_empty_server1_without_server3(chat, client)
+        answers = [client.ask("history", channel="geral") for _ in range(6)]
+        assert "does not exist" not in str(answers) and "first" in str(answers), answers
+
+
+def test_one_give_up_ends_both_the_recovery_and_the_takeover():
+    with Chat(QUORUM="none") as chat, chat.client() as client:
+        restart_an_empty_server1_without_server3(chat, client)
+        status, output = give_up(chat, "server3")
+        assert status == 0 and output.count("no longer waits") == 1, output
+        post_when_possible(client, "later")
+        assert posts_in(chat.same_data()) == ["first", "later"]
+
+
 def test_an_old_copy_without_its_epoch_loses_no_post():
     """operating.md restores a folder in this way."""
     with Chat() as chat, chat.client() as client:
