@@ -3,8 +3,8 @@
 #include "common/config.h"
 #include "common/system/file.h"
 #include "common/system/program.h"
+#include "lab/base/source_paths.h"
 #include "lab/base/subprocess.h"
-#include "lab/plan/source_paths.h"
 
 #include <errno.h>
 #include <stdio.h>

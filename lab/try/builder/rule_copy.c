@@ -2,8 +2,8 @@
 
 #include "common/base/typed.h"
 #include "common/system/directory.h"
+#include "lab/base/source_paths.h"
 #include "lab/plan/run_programs.h"
-#include "lab/plan/source_paths.h"
 #include "lab/try/builder/shipped_rules.h"
 #include "lab/try/order_search/try.h"
 #include "lab/try/rule/tried_code.h"

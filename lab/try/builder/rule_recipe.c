@@ -3,8 +3,8 @@
 #include "common/system/directory.h"
 #include "common/system/file.h"
 #include "lab/base/encoding.h"
+#include "lab/base/source_paths.h"
 #include "lab/plan/rule_source.h"
-#include "lab/plan/source_paths.h"
 #include "lab/try/rule/rule_program.h"
 
 #include <dirent.h>

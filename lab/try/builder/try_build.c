@@ -3,12 +3,12 @@
 #include "common/base/words.h"
 #include "common/system/program.h"
 #include "lab/base/program_image.h"
+#include "lab/base/source_paths.h"
 #include "lab/base/subprocess.h"
 #include "lab/bridge/course.h"
 #include "lab/plan/run_options.h"
 #include "lab/plan/run_programs.h"
 #include "lab/plan/short_program.h"
-#include "lab/plan/source_paths.h"
 
 #include <stdio.h>
 #include <stdlib.h>
