@@ -94,8 +94,7 @@ struct trace_style {
 
 /* These append the run as a trace, as a page with a sequence diagram, and as the
  * steps of a scene. */
-void recorder_add_styled_trace(struct buffer *out, struct trace_style style);
-void recorder_add_trace(struct buffer *out, size_t lines_max);
+void recorder_add_trace(struct buffer *out, struct trace_style style);
 void recorder_add_picture(struct buffer *out, const char *title, const char *legend);
 void recorder_add_scene(struct buffer *out);
 

@@ -341,7 +341,7 @@ static void add_trace_line(struct buffer *out, const struct recorder_item *item,
     buffer_add_char(out, '\n');
 }
 
-void recorder_add_styled_trace(struct buffer *out, struct trace_style style)
+void recorder_add_trace(struct buffer *out, struct trace_style style)
 {
     size_t count = select_lines(TRACE);
     size_t excess = count > style.lines_max ? count - style.lines_max + 1 : 0;
@@ -364,11 +364,6 @@ void recorder_add_styled_trace(struct buffer *out, struct trace_style style)
             add_trace_line(out, &lines.items[i], style);
         }
     }
-}
-
-void recorder_add_trace(struct buffer *out, size_t lines_max)
-{
-    recorder_add_styled_trace(out, (struct trace_style){lines_max});
 }
 
 /* ---- the picture ---- */

@@ -372,7 +372,7 @@ static void save_smallest(unsigned property)
                  _("This run failed once, but passed when repeated. The program is not deterministic"));
     }
     memcpy(result->finding, recorder.finding, sizeof recorder.finding);
-    recorder_add_styled_trace(&text, search->limits->trace);
+    recorder_add_trace(&text, search->limits->trace);
     text_copy(result->trace, sizeof result->trace, buffer_text(&text));
     buffer_clear(&text);
     buffer_add(&text, (const char *)&result->smallest, sizeof result->smallest);

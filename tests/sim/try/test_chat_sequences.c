@@ -1093,7 +1093,7 @@ static void print_story(void)
     struct buffer story = {};
     struct text previous = {};
 
-    recorder_add_trace(&story, SIZE_MAX);
+    recorder_add_trace(&story, (struct trace_style){SIZE_MAX});
     for (struct text rest = buffer_text(&story); rest.length > 0;) {
         struct text line = text_take(&rest, '\n');
         if (!text_equal(line, previous)) {
