@@ -1,8 +1,10 @@
 /* Reads the lines of the log files into a history, and reports the files that are damaged or no logs.
  *
- * All lines are read by the same conventions. Only a later line may reveal one, as 13/05 reveals that 01/05
- * also begins with the day. `struct log_dialect` holds these conventions. If a pass has changed it, the logs
- * are read again from their start. */
+ * Only a later line may show what an earlier one means, as 13/05 shows that 01/05 also begins with the day.
+ * So the first pass learns the logs' dialect, and a second pass applies it if some line depends on it.
+ *
+ * The groups of a pattern may then still fail to identify the commands. One more pass ignores `seq` if each
+ * sender counts for itself, and one ignores the send lines if no delivery can be matched with them. */
 #include "common/base/words.h"
 #include "common/memory.h"
 #include "lab/base/encoding.h"
@@ -85,7 +87,7 @@ static bool is_in_utf16(struct text line)
 
 static void add_record(struct file_scan *scan, struct log_record *record)
 {
-    struct screen_lines *screen = &scan->reader.dialect.screen;
+    struct log_dialect *dialect = &scan->reader.dialect;
 
     scan->later += scan->last_us != 0 && record->wall_us > scan->last_us;
     scan->earlier += record->wall_us < scan->last_us;
@@ -94,9 +96,10 @@ static void add_record(struct file_scan *scan, struct log_record *record)
     if (!scan->source->has_several_nodes) {
         scan->source->has_several_nodes = !text_is(record->node, scan->source->node);
     }
-    if (!record->is_from_screen) { /* a screen may need this line's date, and has its short id */
-        screen->near_us = record->wall_us;
-        screen->needs_second_pass = true;
+    dialect->is_needed |=
+        record->is_from_screen || record->format == RECORD_BY_PATTERN || record->format == RECORD_ORIGINAL;
+    if (!record->is_from_screen) { /* a screen may need this line's date */
+        dialect->screen.near_us = record->wall_us;
     }
     if (scan->only == nullptr || run_lines_include(scan->only, record->node, scan->place)) {
         short_ids_apply(scan->ids, record);
@@ -335,32 +338,6 @@ static void add_origins(const struct file_scan *scan, const struct file_findings
 
 /* ---- all files ---- */
 
-/* Returns true if different commands were sent with the first seq. Then each sender counts for itself. */
-static bool has_ambiguous_seq(const struct history *history)
-{
-    for (size_t i = 0; history->by_pattern && i < history->variant_count; i++) {
-        const struct event *line = &history->events[history->variants[i].first_event];
-        const struct command_record *command = &history->commands[line->command];
-        if (command->sends > 1 && command->sender == NAMES_NONE && (command->seq == 0 || command->seq == 1)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns true if send lines without an id repeat a content, while all deliveries have an id. */
-static bool has_unmatchable_sends(const struct history *history, const struct log_line_reader *reader)
-{
-    unsigned only_in_deliveries = reader->present & reader->absent & ~reader->absent_in_deliveries;
-
-    for (size_t c = 0; (only_in_deliveries & (BY_UUID | BY_SEQ)) != 0 && c < history->command_count; c++) {
-        if (history->commands[c].unnamed && history->commands[c].sends > 1) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A screen has local times. Only a line with the date names their zone. */
 static void check_zone(const struct screen_lines *screen, struct history *history)
 {
@@ -374,23 +351,9 @@ static void check_zone(const struct screen_lines *screen, struct history *histor
     }
 }
 
-/* Adds what only the end of a pass shows. */
-static void learn_from_history(struct log_dialect *dialect, const struct history *history,
-                               const struct log_line_reader *reader)
-{
-    dialect->ignored_groups |= reader->present & reader->absent;
-    if (has_ambiguous_seq(history)) {
-        dialect->ignored_groups |= BY_SEQ;
-    }
-    if (has_unmatchable_sends(history, reader)) {
-        dialect->skips_sends = true;
-        dialect->ignored_groups = 0;
-    }
-    dialect->rereads_screens |= history->has_screens && dialect->screen.needs_second_pass;
-}
-
-int log_sources_read_run(struct log_sources *sources, const struct run_lines *run, struct history *history,
-                         struct error *error)
+/* Makes one pass, and leaves the history incomplete. */
+static int scan_files(struct log_sources *sources, const struct run_lines *run, struct history *history,
+                      struct error *error)
 {
     struct file_scan scan = {.reader = {.patterns = sources->patterns, .dialect = sources->dialect}};
     int code = 0;
@@ -430,25 +393,36 @@ int log_sources_read_run(struct log_sources *sources, const struct run_lines *ru
     }
     sources->dialect = scan.reader.dialect;
     scan.reader.dialect = (struct log_dialect){};
-    learn_from_history(&sources->dialect, history, &scan.reader);
     log_line_reader_free(&scan.reader);
     history->ids_collide = short_ids_end_pass(&sources->short_ids);
-    history->logs_send |= sources->dialect.skips_sends;
-    check_zone(&sources->dialect.screen, history);
+    return code;
+}
+
+static void complete_history(const struct log_dialect *dialect, struct history *history)
+{
+    history->logs_send |= dialect->skips_sends;
+    check_zone(&dialect->screen, history);
     history_complete(history);
+}
+
+int log_sources_read_run(struct log_sources *sources, const struct run_lines *run, struct history *history,
+                         struct error *error)
+{
+    int code = scan_files(sources, run, history, error);
+
+    complete_history(&sources->dialect, history);
     return code;
 }
 
 /* ---- the order of files ---- */
 
-/* Finds the node and the time of a file's first record, and the place of that node's name. */
-static void read_first_record(struct log_sources *sources, struct log_source *source)
+/* Finds the node and the time of a file's first record. */
+static void read_first_record(const struct log_sources *sources, struct log_source *source)
 {
     char *start = memory_new(BEGINNING_MAX);
     struct text rest = log_read_beginning(source->descriptor, start, BEGINNING_MAX);
     struct text line;
-    struct log_line_reader reader = {.patterns = sources->patterns,
-                                     .dialect.node_place = sources->dialect.node_place};
+    struct log_line_reader reader = {.patterns = sources->patterns};
     struct log_record record;
 
     while (source->node[0] == '\0' && reader.pattern_error == 0 && log_take_line(&rest, &line)) {
@@ -457,7 +431,6 @@ static void read_first_record(struct log_sources *sources, struct log_source *so
             source->first_us = record.wall_us;
         }
     }
-    sources->dialect.node_place = reader.dialect.node_place;
     log_line_reader_free(&reader);
     free(start);
 }
@@ -482,29 +455,61 @@ static void order_files(struct log_sources *sources)
 
 /* ---- passes ---- */
 
-/* True if a pass that begins with `later` may read some line in another way than one with `earlier`. */
-static bool dialects_differ(const struct log_dialect *earlier, const struct log_dialect *later)
+/* Returns true if different commands were sent with the first seq. Then each sender counts for itself. */
+static bool has_ambiguous_seq(const struct history *history)
 {
-    return earlier->node_place.word != later->node_place.word ||
-           earlier->ignored_groups != later->ignored_groups || earlier->skips_sends != later->skips_sends ||
-           earlier->has_requests != later->has_requests || earlier->cut_width != later->cut_width ||
-           earlier->rereads_screens != later->rereads_screens ||
-           date_habits_differ(earlier->dates, later->dates);
+    for (size_t i = 0; history->by_pattern && i < history->variant_count; i++) {
+        const struct event *line = &history->events[history->variants[i].first_event];
+        const struct command_record *command = &history->commands[line->command];
+        if (command->sends > 1 && command->sender == NAMES_NONE && (command->seq == 0 || command->seq == 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if send lines without an id repeat a content, while all deliveries have an id. */
+static bool has_unmatchable_sends(const struct history *history, const struct log_dialect *dialect)
+{
+    unsigned only_in_deliveries = dialect->present & dialect->absent & ~dialect->absent_in_deliveries;
+
+    for (size_t c = 0; (only_in_deliveries & (BY_UUID | BY_SEQ)) != 0 && c < history->command_count; c++) {
+        if (history->commands[c].unnamed && history->commands[c].sends > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int scan_again(struct log_sources *sources, struct history *history, const struct history *empty,
+                      struct error *error)
+{
+    history_free(history);
+    *history = *empty;
+    return scan_files(sources, nullptr, history, error);
 }
 
 int log_sources_read(struct log_sources *sources, struct history *history, struct error *error)
 {
+    struct log_dialect *dialect = &sources->dialect;
     const struct history empty = *history;
 
     order_files(sources);
-    for (;;) {
-        const struct log_dialect before = sources->dialect;
-        int code = log_sources_read_run(sources, nullptr, history, error);
-        sources->dialect.has_requests |= history_needs_requests(history);
-        if (code != 0 || !dialects_differ(&before, &sources->dialect)) {
-            return code;
-        }
-        history_free(history);
-        *history = empty;
+    int code = scan_files(sources, nullptr, history, error);
+    dialect->ignored_groups = dialect->present & dialect->absent;
+    dialect->has_requests |= history_needs_requests(history);
+    if (code == 0 && (dialect->is_needed || dialect->has_requests || dialect->dates.has_ambiguous)) {
+        code = scan_again(sources, history, &empty, error);
     }
+    if (code == 0 && has_ambiguous_seq(history)) {
+        dialect->ignored_groups |= BY_SEQ;
+        code = scan_again(sources, history, &empty, error);
+    }
+    if (code == 0 && has_unmatchable_sends(history, dialect)) {
+        dialect->skips_sends = true;
+        dialect->ignored_groups = dialect->absent_in_deliveries;
+        code = scan_again(sources, history, &empty, error);
+    }
+    complete_history(dialect, history);
+    return code;
 }

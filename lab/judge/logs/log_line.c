@@ -181,7 +181,7 @@ static struct text restore_spaces(struct log_line_reader *reader, struct text li
     struct text plain = with_plain_spaces(&reader->spaced, line);
     struct text quoted = line;
     if (find(text_take(&quoted, '"'), NO_BREAK_SPACE) != nullptr && screen_line_find(plain).length > 0) {
-        screen->has_no_break_spaces = screen->needs_second_pass = true;
+        screen->has_no_break_spaces = true;
     }
     return screen->has_no_break_spaces ? plain : line;
 }
@@ -242,13 +242,12 @@ static bool has_cut_mark(struct text line)
     return false;
 }
 
-/* True if the id is a truncated UUID. It must reach the first hyphen, because other programs may use short
- * ids such as "a1" or "5f1d7a70". */
+/* True if the id is the beginning of a UUID. */
 static bool is_part_of_uuid(struct text id)
 {
     char padded[] = "00000000-0000-4000-8000-000000000000";
 
-    if (id.length <= strcspn(padded, "-") || id.length >= UUID_LENGTH) {
+    if (id.length == 0 || id.length >= UUID_LENGTH) {
         return false;
     }
     memcpy(padded, id.bytes, id.length);
@@ -353,25 +352,15 @@ static enum log_line_kind read_foreign(struct log_line_reader *reader, struct te
     return log_record_fill(reader, (struct text){line.bytes, (size_t)(start - line.bytes)}, record);
 }
 
-/* Reads a record in the text form, which begins at `start`. A line that was cut after the first digits of its
- * UUID seems to have a short id. It counts as damaged if it is as wide as other lines that were cut. */
+/* Reads a record in the text form, which begins at `start`. */
 static enum log_line_kind read_text_form(struct log_line_reader *reader, struct text line, const char *start,
                                          struct log_record *record)
 {
-    size_t *cut_width = &reader->dialect.cut_width;
-
     if (!convert_text_form(&reader->json, open_field(&reader->value, line, start)) ||
-        read_object(reader, (struct text){0}, buffer_text(&reader->json), record) != LOG_LINE_RECORD ||
-        is_cut_in_id(line, record)) {
-        *cut_width = MAX(*cut_width, text_width(line));
+        read_object(reader, (struct text){0}, buffer_text(&reader->json), record) != LOG_LINE_RECORD) {
         return LOG_LINE_DAMAGED;
     }
-    struct text id = record->message_uuid;
-    if (id.bytes == nullptr && record->key.bytes != nullptr && text_is(record->event, "deliver")) {
-        *cut_width = MAX(*cut_width, text_width(line)); /* the history reports the missing id */
-    }
-    bool ends_in_short_id = id.length > 0 && id.length < UUID_LENGTH && ends_with(line, id);
-    return ends_in_short_id && text_width(line) == *cut_width ? LOG_LINE_DAMAGED : LOG_LINE_RECORD;
+    return is_cut_in_id(line, record) ? LOG_LINE_DAMAGED : LOG_LINE_RECORD;
 }
 
 static enum log_line_kind read_screen_line(struct log_line_reader *reader, struct text line,
@@ -466,6 +455,9 @@ enum log_line_kind log_line_read(struct log_line_reader *reader, struct text lin
 {
     enum log_line_kind kind = read_any_form(reader, line, record);
 
+    if (kind == LOG_LINE_RECORD && !record->is_from_screen && record->format != RECORD_BY_PATTERN) {
+        kind = screen_line_check_other(reader, line);
+    }
     if (kind == LOG_LINE_DAMAGED && is_from_guide(reader, line)) {
         return LOG_LINE_FOREIGN;
     }

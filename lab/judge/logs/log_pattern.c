@@ -357,11 +357,11 @@ static void name_command(struct log_line_reader *reader, struct text seq, struct
     unsigned groups = matched_groups(record, seq);
 
     if (text_is_one_of(record->event, "send deliver")) {
-        reader->present |= groups;
-        reader->absent |= ~groups;
+        reader->dialect.present |= groups;
+        reader->dialect.absent |= ~groups;
     }
     if (text_is(record->event, "deliver")) {
-        reader->absent_in_deliveries |= ~groups;
+        reader->dialect.absent_in_deliveries |= ~groups;
     }
     groups &= ~reader->dialect.ignored_groups;
     if (groups & BY_UUID) {

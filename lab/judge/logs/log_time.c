@@ -6,12 +6,6 @@
 #define DEFAULT_YEAR  2000 /* syslog writes no year; this one has a 29 February */
 #define DATELESS_YEAR 1970
 
-bool date_habits_differ(struct date_habits earlier, struct date_habits later)
-{
-    return later.has_ambiguous &&
-           (earlier.has_day_first != later.has_day_first || earlier.has_month_first != later.has_month_first);
-}
-
 /* Decides what the text leaves open. Each line of a log gets the same decisions, so their order is right. */
 static bool convert(struct written_time time, struct date_habits habits, int64_t *wall_us)
 {

@@ -16,9 +16,6 @@ struct date_habits {
     bool has_ambiguous, has_day_first, has_month_first;
 };
 
-/* Returns true if `later` may read some date in another way than `earlier` did. */
-bool date_habits_differ(struct date_habits earlier, struct date_habits later);
-
 /* `*wall_us` is the time for LOG_TIME_OF_CLOCK. Accepts the forms of clock_parse_any, and these:
  *
  *     26/12/2026 10:00:01             also with the month first

@@ -1,9 +1,8 @@
-/* Text that has the shape of a screen's line gets the first of these that applies:
+/* A terminal echoes what its user types, so a value may look like a log line. Text is suspect if it follows
+ * SET or an open quote, and also if it is in the value of a logged command.
  *
- *     skipped    its node has printed no line that only Ordem prints
- *     skipped    it is a quotation: it lacks the prefix of that node's other lines, and is either the value
- * of a logged command, or a sentence damaged    it does not parse, or a user may have typed it; the verdicts
- * that it could change get `?` a record   otherwise */
+ * With both signs it is an echo, and is skipped. With neither it is a log line. With only one it may be
+ * either, so it counts as damaged: the verdicts that it could change get `?`. */
 #include "lab/judge/logs/screen_line.h"
 
 #include "common/base/uuid.h"
@@ -281,7 +280,6 @@ static void restore_date(struct screen_lines *screen, struct screen_node *node, 
         int64_t ahead_us = screen->near_us - (screen->midnight_us + of_day_us);
         int64_t days = (ahead_us + (ahead_us < 0 ? -DAY_US : DAY_US) / 2) / DAY_US;
         node->midnight_us = screen->midnight_us + (screen->near_us != 0 ? days * DAY_US : 0);
-        screen->needs_second_pass |= screen->near_us == 0;
         screen->near_us = node->midnight_us + of_day_us;
     } else if (of_day_us + DAY_US / 2 < node->of_day_us) { /* the line with the new date is missing */
         node->midnight_us += DAY_US;
@@ -291,16 +289,13 @@ static void restore_date(struct screen_lines *screen, struct screen_node *node, 
     record->wall_us = node->midnight_us + of_day_us;
 }
 
-/* ---- values that look like log lines ----
- *
- * A terminal echoes a typed value, and GET prints it. The text in front of it then looks like any prefix. */
+/* ---- values that look like log lines ---- */
 
 static void note_value(struct screen_lines *screen, struct text value)
 {
     if (value.length > strlen(TIME_SHAPE) && memchr(value.bytes, ':', value.length) != nullptr &&
         screen_line_find(value).length > 0 && !text_contains(buffer_text(&screen->values), value)) {
         buffer_add_text(&screen->values, value);
-        screen->needs_second_pass = true;
     }
 }
 
@@ -324,18 +319,20 @@ static bool has_typed_set(struct text prefix)
     return false;
 }
 
-/* True if a user may have typed this text as a value. `record` is nullptr if it does not parse.
- *
- * A short program prints its line behind the SET that its user is still typing. That line is later than the
- * node's previous one. A line that the user has pasted from the screen is not. */
-static bool may_be_typed(struct text prefix, const struct screen_node *node, const struct log_record *record)
+static enum log_line_kind doubt_line(struct log_line_reader *reader)
 {
-    if (!has_typed_set(prefix)) {
-        return has_open_quote(prefix);
+    reader->flaw =
+        N_("may be a log line, or a value that a user typed: delete the typed text, or pass the JSON logs");
+    return LOG_LINE_DAMAGED;
+}
+
+enum log_line_kind screen_line_check_other(struct log_line_reader *reader, struct text line)
+{
+    if (reader->dialect.screen.node_count == 0) {
+        return LOG_LINE_RECORD;
     }
-    bool continues_screen = record != nullptr && node != nullptr && node->has_day &&
-                            !has_shape(record->ts, DATE_SHAPE) && record->wall_us > node->of_day_us;
-    return !continues_screen;
+    struct text before_object = text_take(&line, '{');
+    return has_typed_set(text_take(&before_object, '=')) ? doubt_line(reader) : LOG_LINE_RECORD;
 }
 
 /* ---- the line ---- */
@@ -351,27 +348,17 @@ static struct screen_node *find_node(const struct screen_lines *screen, struct t
 }
 
 /* True for a line that only Ordem prints. A sentence of another program, such as "INFO received message
- * id:UUID", also parses as a node, an event and a command. `event` is the word as the line spells it. */
-static bool is_own_line(const struct log_record *record, struct text event, bool has_command)
+ * id:UUID", also parses as a node, an event and a command. */
+static bool is_own_line(const struct log_record *record, bool has_command)
 {
     enum command_type type;
 
     if (has_command) {
-        return text_is_one_of(event, COMMAND_EVENTS) &&
+        return text_is_one_of(record->event, COMMAND_EVENTS) &&
                (command_type_find(record->command_type, &type) || record->seq != LOG_RECORD_NO_NUMBER);
     }
-    return text_is(event, "start") && has_shape(record->ts, DATE_SHAPE) &&
+    return text_is(record->event, "start") && has_shape(record->ts, DATE_SHAPE) &&
            (record->part.bytes != nullptr || record->role.bytes != nullptr);
-}
-
-/* True for a sentence that mentions a node, such as "At 10:00:00.123 node1 delivered the write". `record` is
- * nullptr if it does not parse. */
-static bool is_sentence(const struct log_record *record, struct text event)
-{
-    if (record != nullptr) {
-        return !text_equal(record->event, event);
-    }
-    return !text_is_one_of(event, COMMAND_EVENTS " start stop recover");
 }
 
 /* The text of a line, cut at its first spaces. */
@@ -391,7 +378,7 @@ static struct pieces cut_pieces(struct text line, struct text own)
     return pieces;
 }
 
-/* Returns false if the line does not parse. */
+/* Returns false if the line does not parse, or spells its event as Ordem never does, such as "stopped". */
 static bool parse(struct log_line_reader *reader, const struct pieces *pieces, struct log_record *record,
                   bool *has_command)
 {
@@ -404,7 +391,8 @@ static bool parse(struct log_line_reader *reader, const struct pieces *pieces, s
     buffer_add_char(&reader->json, '}');
     return json_object_read(&reader->object, buffer_text(&reader->json), nullptr) == 0 &&
            log_record_fill(reader, (struct text){}, record) == LOG_LINE_RECORD &&
-           text_equal(record->node, pieces->name) && restore_fields(&reader->object, *has_command, record);
+           text_equal(record->node, pieces->name) && text_equal(record->event, pieces->event) &&
+           restore_fields(&reader->object, *has_command, record);
 }
 
 /* Notes what later lines need to know of this one, and gives it its date. */
@@ -417,7 +405,6 @@ static void accept_line(struct screen_lines *screen, const struct pieces *pieces
         *node = (struct screen_node){};
         text_copy(node->name, sizeof node->name, pieces->name);
     }
-    node->prefix_length = pieces->prefix.length;
     note_value(screen, record->value);
     restore_date(screen, node, record);
 }
@@ -427,30 +414,22 @@ enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text 
 {
     struct screen_lines *screen = &reader->dialect.screen;
     const struct pieces pieces = cut_pieces(line, own);
-    const struct screen_node *node = find_node(screen, pieces.name);
-    bool has_other_prefix = pieces.prefix.length != (node != nullptr ? node->prefix_length : 0);
+    bool follows_set_or_quote = has_typed_set(pieces.prefix) || has_open_quote(pieces.prefix);
+    bool is_in_value = text_contains(buffer_text(&screen->values), pieces.head);
     bool has_command = false;
+    bool parses = parse(reader, &pieces, record, &has_command);
+    bool is_own = parses ? is_own_line(record, has_command) : screen_line_is_garbled(own);
 
-    if (has_other_prefix && text_contains(buffer_text(&screen->values), pieces.head)) {
+    if (!is_own && find_node(screen, pieces.name) == nullptr) {
         return LOG_LINE_FOREIGN;
     }
-    const struct log_record *parsed = parse(reader, &pieces, record, &has_command) ? record : nullptr;
-    bool is_own =
-        parsed != nullptr ? is_own_line(parsed, pieces.event, has_command) : screen_line_is_garbled(own);
-
-    if (node == nullptr && !is_own) {
-        screen->needs_second_pass = true;
+    if (follows_set_or_quote && is_in_value) {
         return LOG_LINE_FOREIGN;
     }
-    if (has_other_prefix && !is_own && is_sentence(parsed, pieces.event)) {
-        return LOG_LINE_FOREIGN;
+    if (follows_set_or_quote || is_in_value) {
+        return doubt_line(reader);
     }
-    if (may_be_typed(pieces.prefix, node, parsed)) {
-        reader->flaw = N_("may be a log line, or a value that a user typed: delete what is in front of its "
-                          "time, or else the whole line");
-        return LOG_LINE_DAMAGED;
-    }
-    if (parsed == nullptr) {
+    if (!parses) {
         return LOG_LINE_DAMAGED;
     }
     accept_line(screen, &pieces, record);
@@ -461,7 +440,6 @@ void screen_lines_rewind(struct screen_lines *screen)
 {
     for (size_t i = 0; i < screen->node_count; i++) {
         screen->nodes[i].has_day = false;
-        screen->nodes[i].prefix_length = 0;
     }
 }
 

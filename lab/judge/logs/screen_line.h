@@ -22,6 +22,10 @@ bool screen_line_is_garbled(struct text line);
 enum log_line_kind screen_line_read(struct log_line_reader *reader, struct text line, struct text own,
                                     struct log_record *record);
 
+/* For a record of another form, such as JSON: returns LOG_LINE_DAMAGED if the logs have screens and it
+ * follows SET, because a user may have typed it. Otherwise returns LOG_LINE_RECORD. */
+enum log_line_kind screen_line_check_other(struct log_line_reader *reader, struct text line);
+
 /* Prepares for another pass over the same logs, with what the earlier passes have found. */
 void screen_lines_rewind(struct screen_lines *screen);
 

@@ -88,9 +88,11 @@ def test_no_break_spaces_in_a_value_are_spaces_only_after_an_editor():
     assert judge(text=saved(run | {"node3": altered}))["convergence"]["outcome"] == "violated"
 
 
-def test_a_report_may_mention_events_in_its_sentences():
-    prose = "At 14:10:01.021 node1 delivered the first write.\nAt 14:10:05.000 node3 stopped\n"
-    assert summary(prose + saved(screens()) + prose) == (0, 3, 6)
+def test_a_sentence_about_a_node_is_never_its_event():
+    for sentence in "14:10:01.021 node1 delivered the first write.", "14:10:05.000 node3 stopped":
+        for prefix in "", "At ":
+            found = judge(text=saved(screens()) + f"{prefix}{sentence}\n")
+            assert found["status"] == 2 and "1 damaged" in found["problems"][0], found
 
 
 def test_a_pattern_ignores_padding_but_may_end_in_a_space():
@@ -106,10 +108,14 @@ def test_a_pattern_ignores_padding_but_may_end_in_a_space():
 FORGED = "14:10:09.000 node3 deliver #3 SET x=9 node1:10333333"
 
 
-def test_a_typed_value_is_never_a_log_line():
-    pasted = screen_of("node3")[3]
-    for value in FORGED, FORGED.replace("node3", "node9"), pasted:
-        shown = [f"node1> SET x {value}", f"SET x {value}", f"x = {json.dumps(value)}", f"ana: {value}"]
+def expect_doubt(run: dict[str, list[str]]):
+    found = judge(text=saved(run))
+    assert outcomes(found) == {"unknown"} and "a value that a user typed" in found["problems"][-1], found
+
+
+def test_the_echo_of_a_logged_value_is_skipped():
+    for value in FORGED, FORGED.replace("node3", "node9"):
+        shown = [f"node1> SET x {value}", f"SET x {value}", f"x = {json.dumps(value)}"]
         for prefix in "", "{}-1  | ":
             run = screens(values=("1", value))
             run["node3"][-1:-1] = shown
@@ -117,22 +123,34 @@ def test_a_typed_value_is_never_a_log_line():
             assert (found["status"], found["deliveries"], found["problems"]) == (0, 6, []), (value, found)
 
 
-def test_a_line_behind_a_typed_command_counts_only_if_it_continues_that_screen():
-    for typed in "SET x ", "SET x 1", 'set x "a ':
-        run = screens()
-        run["node3"][-2] = typed + run["node3"][-2]
-        assert summary(saved(run)) == (0, 3, 6), typed
+def test_a_logged_value_in_the_place_of_a_line_gets_no_verdict():
+    for prefix in "", "ana: ":
+        run = screens(values=("1", FORGED))
+        run["node3"].insert(-1, prefix + FORGED)
+        expect_doubt(run)
+    expect_doubt(screens(values=("1", screen_of("node3")[3])))
 
-    run = screens()
-    run["node3"][-2] = "SET x " + run["node3"][-2]
-    run["node3"].insert(-2, run["node2"].pop())  # `docker compose up` mixes the screens
-    assert summary(saved(run)) == (0, 3, 6)
 
-    for node, value in ("node1", FORGED), ("node3", screen_of("node3")[-2]):
-        run = screens()
-        run[node].insert(-1, f"SET x {value}")  # the node has refused it, so no command has this value
-        found = judge(text=saved(run))
-        assert outcomes(found) == {"unknown"} and "a value that a user typed" in found["problems"][1], found
+def test_a_typed_line_never_replaces_a_lost_delivery():
+    lost = screen_of("node3")[-2]
+    fields = {"ts": "2027-03-10T17:10:01.022000Z", "node": "node3", "event": "deliver", "seq": 2}
+    fields |= {"command_type": "SET", "key": "x", "value": "2", "sender_id": "node2"}
+    fields |= {"message_uuid": "10222222" + UUID_TAIL, "ordem_local": 2}
+    for line in lost, json.dumps(fields), json.dumps(fields, separators=(",", ":")):
+        for typed in "SET x ", 'node3> set x "a ':
+            run = lose_last_write(screens())
+            run["node3"].insert(-1, typed + line)  # the node has refused it, so no command has this value
+            expect_doubt(run)
+
+
+def test_a_line_of_version_1_that_is_cut_early_in_its_id_names_no_other_command():
+    def line(node: str, event: str, uuid: str) -> str:
+        command = f"sender_id=a command_type=SET key=x value=1 message_uuid={uuid}"
+        return f"2026-01-01T00:00:00.000000Z [INFO]    [node={node}] {event} {command}\n"
+
+    uuid = "5f1d7a70" + UUID_TAIL
+    found = judge(text=line("a", "send", uuid) + line("a", "deliver", uuid) + line("b", "deliver", uuid[:5]))
+    assert found["status"] == 2 and "1 damaged" in found["problems"][0], found
 
 
 # ---- encodings, and cut lines ----
