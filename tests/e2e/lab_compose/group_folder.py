@@ -74,6 +74,11 @@ def addresses_of(nodes):
     return [f"127.0.0.1:{node.port()}" for node in nodes]
 
 
+def start_sequencer(store):
+    """As under Compose, it knows the nodes. So it need not wait for others that may have data."""
+    return store.start("sequencer", "sequencer", MEMBERS=",".join(NODES))
+
+
 def start_nodes(store):
     nodes = [store.start(name) for name in NODES]
     return nodes, addresses_of(nodes)

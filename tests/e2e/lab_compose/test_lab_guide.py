@@ -13,7 +13,7 @@ import sys
 import time
 from pathlib import Path
 
-from group_folder import NODES, Folder, multicast, start_nodes, stop_all
+from group_folder import NODES, Folder, multicast, start_nodes, start_sequencer, stop_all
 from ordem import ROOT, lab, program, wait_until
 from parte1_group import Group
 from rabbitmq import shared_broker
@@ -229,14 +229,14 @@ def test_a_running_guide_races_again_when_the_nodes_return_with_other_members():
 
 def test_the_guide_of_parte3_waits_for_the_replay_after_a_restart():
     with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
-        sequencer = store.start("sequencer", "sequencer")
+        sequencer = start_sequencer(store)
         nodes, targets = start_nodes(store)
         folder.race("parte3", NODES, targets)
         stop_all([sequencer, *nodes])
 
         # The replay comes long after the node's last request for it.
         store.start("node1", NET_DELAY_MS="3000")
-        store.start("sequencer", "sequencer")
+        start_sequencer(store)
         command = [program("lab"), "guide", "parte3", "sequencer", "node1"]
         with subprocess.Popen(command, env=os.environ | folder.settings, stdout=subprocess.PIPE) as guide:
             try:

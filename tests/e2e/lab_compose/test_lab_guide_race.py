@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from group_folder import NODES, Folder, addresses_of, multicast, start_nodes, stop_all
+from group_folder import NODES, Folder, addresses_of, multicast, start_nodes, start_sequencer, stop_all
 from ordem import Skip, lab, program, succeeds, wait_until
 from paxos import Cluster
 from rabbitmq import shared_broker
@@ -80,7 +80,7 @@ def test_parte2_ends_with_a_cross_in_portuguese():
 def test_parte3_races_at_each_start_and_names_its_old_data():
     with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
         for language, numbers in ("C.UTF-8", {"1", "2"}), ("pt_BR.UTF-8", {"3", "4"}):
-            sequencer = store.start("sequencer", "sequencer")
+            sequencer = start_sequencer(store)
             nodes, targets = start_nodes(store)
             with guided(folder, "parte3", NODES, targets, LC_ALL=language) as guide:
                 screen = last_screen(guide)

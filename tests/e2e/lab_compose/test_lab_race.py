@@ -14,7 +14,7 @@ import time
 
 from chat import Chat
 from chat_volume import SharedChat
-from group_folder import NODES, Folder, addresses_of, multicast, start_nodes, stop_all
+from group_folder import NODES, Folder, addresses_of, multicast, start_nodes, start_sequencer, stop_all
 from ordem import LIMIT, ROOT, environment_without, lab, program, wait_until
 from parte1_group import Group
 from paxos import Cluster
@@ -101,7 +101,7 @@ def test_the_nodes_of_parte2_disagree_although_one_gets_the_writes_late():
 
 def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
     with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
-        sequencer = store.start("sequencer", "sequencer")
+        sequencer = start_sequencer(store)
         nodes, targets = start_nodes(store)
         screen = folder.race("parte3", NODES, targets)
         assert screen.shows_lesson("parte3") and len(folder.events("fault")) <= FAULT_LINES_MAX, screen
@@ -113,7 +113,7 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
         check_against_stores(screen, [node.store() for node in nodes])
 
         stop_all([sequencer, *nodes])
-        sequencer = store.start("sequencer", "sequencer")
+        sequencer = start_sequencer(store)
         nodes, targets = start_nodes(store)
         second = folder.race("parte3", NODES, targets)
         check_as_first(second, screen)
@@ -133,7 +133,7 @@ def test_the_nodes_of_parte3_agree_and_nothing_arrives_without_the_sequencer():
 
 def test_the_demo_names_a_paused_member():
     with Folder() as folder, Store("parte3", shared_broker(), **folder.settings) as store:
-        sequencer = store.start("sequencer", "sequencer")
+        sequencer = start_sequencer(store)
         nodes, targets = start_nodes(store)
         folder.list_members()
         for name, member in ("node3", nodes[2]), ("sequencer", sequencer):
@@ -201,7 +201,7 @@ def test_the_demo_shows_a_broken_rule():
         assert status == 0, printed
 
         with Store("parte3", shared_broker(), **folder.settings) as store:
-            store.start("sequencer", "sequencer")  # it keeps the group's log through all edits
+            start_sequencer(store)  # it keeps the group's log through all edits
 
             def race_with(program):
                 store.part = program
