@@ -74,7 +74,7 @@ void exercise_print_help(bool is_whole)
              "EXERCISE is the path of a folder with an exercise.txt, or one of these:\n"
              "%s"),
            buffer_string(&lines));
-    printf(_("\nExample: lab %s\n\n"), "try election bully.py");
+    fputs(_("\nExample: lab try election bully.py\n\n"), stdout);
     printf("%s%s\n", _(common_options), is_whole ? _(further_options) : "");
     puts(_("Exit status: 0 it passes, 1 a guarantee is broken, 2 no verdict (it does not\n"
            "compile or start, has an endless loop, or does not do the same twice)."));
