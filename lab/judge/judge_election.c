@@ -1,35 +1,57 @@
 /* Elections. Only the final state counts (E1 and E2 in Coulouris, Dollimore and Kindberg, Distributed
- * Systems). A node follows the leader of its last `leader` event. In the logs of `lab try`, it follows the
- * sender of the last command that it delivered.
- *
- * A short program logs only that it leads, with `elect`, and that it no longer does, with `step_down`. */
+ * Systems). */
 #include "lab/judge/judge_parts.h"
 
 #include <ctype.h>
 
 #define SETTLE_US 300000 /* after a change of leader, the nodes get this long to learn of it */
 
-/* ---- each node's last choice ---- */
+/* The lines with which the nodes log their choice of a leader. */
+enum choice_form {
+    CHOICE_NAMED,     /* `leader`: the node follows the leader that the line names */
+    CHOICE_NAMELESS,  /* `leader` without a name: the logs do not show which node the others follow */
+    CHOICE_DELIVERED, /* `deliver`, in the logs of `lab try`: the node follows the command's sender */
+    CHOICE_OWN_LEAD   /* `elect` and `step_down`, in a short program: the node itself leads, or not */
+};
 
-static bool is_choice(const struct history *history, const struct event *event)
+struct election {
+    const struct history *history;
+    enum choice_form form;
+    int64_t last_change_us; /* the time of the last choice of any node */
+};
+
+static enum choice_form choice_form_of(const struct history *history)
 {
-    if (history->reports_leading && !history->about_election) {
+    if (!history->about_election) {
+        return CHOICE_OWN_LEAD;
+    }
+    if (!history->logs_leader) {
+        return CHOICE_DELIVERED;
+    }
+    return history->names_leader ? CHOICE_NAMED : CHOICE_NAMELESS;
+}
+
+static bool is_choice(enum choice_form form, const struct event *event)
+{
+    if (form == CHOICE_OWN_LEAD) {
         return event->kind == EVENT_ELECT || event->kind == EVENT_STEP_DOWN;
     }
-    return event->kind == (history->logs_leader ? EVENT_LEADER : EVENT_DELIVER);
+    return event->kind == (form == CHOICE_DELIVERED ? EVENT_DELIVER : EVENT_LEADER);
 }
 
-/* Returns the last choice in the process's last incarnation, or else the first event of that incarnation. */
-static uint32_t last_choice(const struct history *history, uint32_t process)
+static struct election election_of(const struct history *history)
 {
-    const struct incarnation *incarnation = history->processes[process].last_incarnation;
-    size_t at = incarnation->event_count - 1;
+    struct election election = {history, choice_form_of(history), INT64_MIN};
 
-    while (at > 0 && !is_choice(history, &history->events[incarnation->events[at]])) {
-        at--;
+    for (size_t i = 0; i < history->event_count; i++) {
+        if (is_choice(election.form, &history->events[i])) {
+            election.last_change_us = MAX(election.last_change_us, history->events[i].wall_us);
+        }
     }
-    return incarnation->events[at];
+    return election;
 }
+
+/* ---- the leader that a node follows ---- */
 
 static struct text trailing_digits(struct text name)
 {
@@ -41,58 +63,50 @@ static struct text trailing_digits(struct text name)
     return (struct text){name.bytes + start, name.length - start};
 }
 
-/* Returns the process with this name, else the only one with the same number: "3" may mean node3.
- * HISTORY_NONE if there is none. */
-static uint32_t find_named(const struct history *history, struct text name)
+/* Returns the name of the only process that has the same number as `name`: "3" may mean node3. Returns `name`
+ * if a process has that name, or if the number does not identify one. */
+static struct text complete_name(const struct history *history, struct text name)
 {
-    uint32_t found = names_find(&history->process_names, name);
     struct text number = trailing_digits(name);
+    struct text completed = name;
+    size_t matches = 0;
 
-    if (found != HISTORY_NONE || number.length == 0) {
-        return found;
+    if (number.length == 0 || names_find(&history->process_names, name) != NAMES_NONE) {
+        return name;
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
         if (text_equal(trailing_digits(history_process_name(history, p)), number)) {
-            if (found != HISTORY_NONE) {
-                return HISTORY_NONE;
-            }
-            found = p;
+            completed = history_process_name(history, p);
+            matches++;
         }
     }
-    return found;
+    return matches == 1 ? completed : name;
 }
 
-/* Returns the name of the leader that a node follows after this event; an empty text for "no leader". */
-static struct text leader_in(const struct history *history, uint32_t number)
-{
-    const struct event *event = &history->events[number];
+struct choice {
+    uint32_t line;      /* without a choice, the first line of the incarnation */
+    struct text leader; /* empty for "no leader" */
+};
 
-    if (!is_choice(history, event)) {
-        return text_of("");
+/* Returns the last choice in the process's last incarnation. */
+static struct choice last_choice(const struct election *election, uint32_t process)
+{
+    const struct history *history = election->history;
+    const struct incarnation *incarnation = history->processes[process].last_incarnation;
+
+    for (size_t i = incarnation->event_count; i-- > 0;) {
+        const struct event *event = &history->events[incarnation->events[i]];
+        if (is_choice(election->form, event)) {
+            uint32_t name =
+                event->kind == EVENT_LEADER ? event->target : history->commands[event->command].sender;
+            return (struct choice){incarnation->events[i],
+                                   complete_name(history, history_text(history, name))};
+        }
     }
-    uint32_t logged = event->kind == EVENT_LEADER ? event->target : history->commands[event->command].sender;
-    uint32_t process = find_named(history, history_text(history, logged));
-    return process != HISTORY_NONE ? history_process_name(history, process) : history_text(history, logged);
+    return (struct choice){incarnation->events[0], text_of("")};
 }
 
 /* ---- the nodes that count ---- */
-
-struct election {
-    const struct history *history;
-    int64_t last_change_us; /* the time of the last choice of any node */
-};
-
-static struct election election_of(const struct history *history)
-{
-    struct election election = {history, INT64_MIN};
-
-    for (size_t i = 0; i < history->event_count; i++) {
-        if (is_choice(history, &history->events[i])) {
-            election.last_change_us = MAX(election.last_change_us, history->events[i].wall_us);
-        }
-    }
-    return election;
-}
 
 /* Returns true if the node stopped before the others made their last choice. Students often stop a leader to
  * make it fail. */
@@ -151,19 +165,13 @@ static void doubt_unless_settled(const struct election *election, struct verdict
     buffer_free(&explanation);
 }
 
-/* Returns true, with an unknown verdict, if the nodes log only that they themselves lead. */
-static bool doubt_without_followers(struct verdict *verdict)
+static void doubt_nameless(struct verdict *verdict)
 {
-    bool lacks_names = verdict->history->logs_leader && !verdict->history->names_leader;
-
-    if (lacks_names) {
-        verdict_doubt(verdict,
-                      _("no leader event has the field leader: each node must log which node it follows"));
-    }
-    return lacks_names;
+    verdict_doubt(verdict,
+                  _("no leader event has the field leader: each node must log which node it follows"));
 }
 
-/* ---- nodes that report only whether they themselves lead ---- */
+/* ---- same leader, if the nodes report only whether they themselves lead ---- */
 
 uint32_t find_lead_report(const struct history *history, const struct incarnation *incarnation,
                           uint32_t event)
@@ -232,45 +240,50 @@ static void judge_reported_leaders(const struct election *election, struct verdi
     }
 }
 
-/* ---- the checks ---- */
+/* ---- same leader, if each node logs which node it follows ---- */
 
-void judge_same_leader(struct judging *judging, struct verdict *verdict)
+static void judge_followers(const struct election *election, struct verdict *verdict)
 {
-    const struct history *history = judging->history;
-    const struct election election = election_of(history);
-    uint32_t first = HISTORY_NONE; /* the choice of the first live node */
+    struct choice first = {.line = HISTORY_NONE}; /* of the first live node */
 
-    if (!history->about_election) {
-        judge_reported_leaders(&election, verdict);
-        return;
-    }
-    if (doubt_without_followers(verdict)) {
-        return;
-    }
-    for (uint32_t p = 0; p < history->process_count; p++) {
-        if (!is_live(&election, p)) {
+    for (uint32_t p = 0; p < election->history->process_count; p++) {
+        if (!is_live(election, p)) {
             continue;
         }
-        uint32_t choice = last_choice(history, p);
-        struct text leader = leader_in(history, choice);
-        if (first == HISTORY_NONE) {
+        struct choice choice = last_choice(election, p);
+        if (first.line == HISTORY_NONE) {
             first = choice;
         }
-        if (leader.length == 0) {
+        if (choice.leader.length == 0) {
             if (verdict_break(verdict)) {
                 verdict_explain(verdict, _("{1} has no leader"), the_process(p));
-                verdict_cite(verdict, choice);
+                verdict_cite(verdict, choice.line);
             }
-        } else if (!text_equal(leader, leader_in(history, first)) && verdict_break(verdict)) {
-            verdict_explain(verdict, _("{1} follows {2}, and {3} follows {4}"), the_writer(first),
-                            the_text(leader_in(history, first)), the_process(p), the_text(leader));
-            verdict_cite(verdict, first, choice);
+        } else if (!text_equal(choice.leader, first.leader) && verdict_break(verdict)) {
+            verdict_explain(verdict, _("{1} follows {2}, and {3} follows {4}"), the_writer(first.line),
+                            the_text(first.leader), the_process(p), the_text(choice.leader));
+            verdict_cite(verdict, first.line, choice.line);
         }
     }
     buffer_add_string(&verdict->finding, verdict->count > 0 ? _("the nodes do not all follow the same leader")
                                                             : _("all nodes follow the same leader"));
-    doubt_unless_settled(&election, verdict);
+    doubt_unless_settled(election, verdict);
 }
+
+void judge_same_leader(struct judging *judging, struct verdict *verdict)
+{
+    const struct election election = election_of(judging->history);
+
+    if (election.form == CHOICE_OWN_LEAD) {
+        judge_reported_leaders(&election, verdict);
+    } else if (election.form == CHOICE_NAMELESS) {
+        doubt_nameless(verdict);
+    } else {
+        judge_followers(&election, verdict);
+    }
+}
+
+/* ---- highest leads ---- */
 
 /* Returns the live process with the highest name. Numbers compare by value: node10 is above node9. */
 static uint32_t find_highest(const struct election *election)
@@ -302,14 +315,16 @@ void judge_highest_leads(struct judging *judging, struct verdict *verdict)
         verdict_exempt(verdict, _("a leader that orders commands may be any node"));
         return;
     }
-    if (doubt_without_followers(verdict)) {
+    if (election.form == CHOICE_NAMELESS) {
+        doubt_nameless(verdict);
         return;
     }
     for (uint32_t p = 0; p < history->process_count; p++) {
         if (!is_live(&election, p)) {
             continue;
         }
-        struct text leader = leader_in(history, last_choice(history, p));
+        struct choice choice = last_choice(&election, p);
+        struct text leader = choice.leader;
         if (leader.length == 0) {
             continue;
         }
@@ -319,7 +334,7 @@ void judge_highest_leads(struct judging *judging, struct verdict *verdict)
         } else if (!text_equal(leader, history_process_name(history, highest)) && verdict_break(verdict)) {
             verdict_explain(verdict, _("{1} follows {2}, and the highest that is up is {3}"), the_process(p),
                             the_text(leader), the_process(highest));
-            verdict_cite(verdict, last_choice(history, p));
+            verdict_cite(verdict, choice.line);
         }
     }
     if (!led) {
