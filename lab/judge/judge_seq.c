@@ -2,6 +2,12 @@
  * the numbers in sequence, except for those in an installed state. Epochs never decrease. */
 #include "lab/judge/judge_parts.h"
 
+/* What the logs may not show. A doubt decides the verdict only if no check finds a violation. */
+struct doubts {
+    bool about_epochs;
+    bool about_numbers;
+};
+
 /* Returns a line with the command's number, preferably a delivery. */
 static uint32_t line_about(const struct history *history, uint32_t number)
 {
@@ -72,18 +78,19 @@ static void check_contents(const struct history *history, struct verdict *verdic
 
 /* ---- epochs ---- */
 
-/* `highest` is the line with the highest epoch so far; HISTORY_NONE before the first. Returns false if the
- * line may hide an older epoch: a screen shows a delivery of epoch 1 like one that has no epoch. */
-static bool check_epoch(struct verdict *verdict, uint32_t *highest, uint32_t line)
+/* `highest` is the line with the highest epoch so far; HISTORY_NONE before the first. */
+static void check_epoch(struct verdict *verdict, struct doubts *doubts, uint32_t *highest, uint32_t line)
 {
     const struct event *events = verdict->history->events;
 
     if (events[line].epoch == LOG_RECORD_NO_NUMBER) {
-        bool may_omit_epoch = events[line].kind == EVENT_DELIVER &&
+        /* A screen shows a delivery of epoch 1 like one that has no epoch. */
+        bool may_be_epoch_1 = events[line].kind == EVENT_DELIVER &&
                               verdict->history->processes[events[line].process].is_from_screen;
-        return !may_omit_epoch || *highest == HISTORY_NONE || events[*highest].epoch == 1;
-    }
-    if (*highest == HISTORY_NONE || events[line].epoch >= events[*highest].epoch) {
+        if (may_be_epoch_1 && *highest != HISTORY_NONE && events[*highest].epoch != 1) {
+            doubts->about_epochs = true;
+        }
+    } else if (*highest == HISTORY_NONE || events[line].epoch >= events[*highest].epoch) {
         *highest = line;
     } else if (verdict_break(verdict)) {
         verdict_explain(verdict,
@@ -92,7 +99,6 @@ static bool check_epoch(struct verdict *verdict, uint32_t *highest, uint32_t lin
                         the_count(events[*highest].seq), the_count(events[*highest].epoch));
         verdict_cite(verdict, line, *highest);
     }
-    return true;
 }
 
 /* ---- one after the other ---- */
@@ -140,71 +146,78 @@ static bool follows_unnumbered(const struct history *history, uint32_t event)
     return false;
 }
 
-/* Checks a numbered delivery after the line `last`. Returns false if the log may lack earlier numbers. */
-static bool check_delivery(struct verdict *verdict, const struct incarnation *incarnation, uint32_t last,
-                           uint32_t number)
+static void check_number(struct verdict *verdict, uint32_t last, uint32_t line, int64_t expected)
+{
+    const struct event *event = &verdict->history->events[line];
+    bool may_lack_lines = verdict->history->processes[event->process].truncated;
+    bool skips = event->seq > expected && !may_lack_lines;
+
+    if ((event->seq < expected || skips) && verdict_break(verdict)) {
+        explain_jump(verdict, last, line, expected);
+    }
+}
+
+/* An incarnation's first delivery must have the lowest number of all logs, if its log shows its start. */
+static void check_first_number(struct verdict *verdict, struct doubts *doubts,
+                               const struct incarnation *incarnation, uint32_t line)
 {
     const struct history *history = verdict->history;
-    const struct event *event = &history->events[number];
-    bool truncated = history->processes[incarnation->process]
-                         .truncated; /* In a truncated log, a gap may only be a missing line. */
+    const struct event *event = &history->events[line];
     bool from_start = history->events[incarnation->events[0]].kind == EVENT_START ||
                       event->ordem_local == process_first_count(&history->processes[incarnation->process]);
     int64_t lowest = history->numbered[0].seq;
-    int64_t first = from_start ? lowest : event->seq;
-    int64_t expected = last != HISTORY_NONE ? history->events[last].seq + 1 : first;
 
-    if ((event->seq < expected || (event->seq > expected && !truncated)) && verdict_break(verdict)) {
-        explain_jump(verdict, last, number, expected);
-    }
-    if (last != HISTORY_NONE) {
-        return true;
+    if (from_start) {
+        check_number(verdict, HISTORY_NONE, line, lowest);
+    } else if (event->seq > lowest) {
+        doubts->about_numbers = true;
     }
     /* A lowest seq above 1 may continue an earlier run. But all nodes may also have skipped commands. */
-    return first <= lowest && (lowest <= 1 || !follows_unnumbered(history, number));
+    if (lowest > 1 && follows_unnumbered(history, line)) {
+        doubts->about_numbers = true;
+    }
 }
 
-/* Returns false if the log may lack numbers that the incarnation delivered. Clears `*shows_epochs` if it may
- * lack an epoch. */
-static bool check_incarnation(struct verdict *verdict, const struct incarnation *incarnation,
-                              bool *shows_epochs)
+static void check_incarnation(struct verdict *verdict, struct doubts *doubts,
+                              const struct incarnation *incarnation)
 {
+    const struct history *history = verdict->history;
     uint32_t last = HISTORY_NONE; /* the line with the previous number */
     uint32_t highest_epoch = HISTORY_NONE;
-    bool whole = true;
 
     for (size_t i = 0; i < incarnation->event_count; i++) {
-        uint32_t number = incarnation->events[i];
-        const struct event *event = &verdict->history->events[number];
-        if (event->kind == EVENT_RECOVER && event->seq != LOG_RECORD_NO_NUMBER) {
-            last = number;
+        uint32_t line = incarnation->events[i];
+        const struct event *event = &history->events[line];
+        bool has_seq = event->seq != LOG_RECORD_NO_NUMBER;
+        if (event->kind == EVENT_RECOVER && has_seq) {
+            last = line;
         } else if (event->kind != EVENT_DELIVER) {
             continue;
-        } else if (event->seq != LOG_RECORD_NO_NUMBER) {
-            whole &= check_delivery(verdict, incarnation, last, number);
-            last = number;
-        } else if (last == HISTORY_NONE && !verdict->history->trusted) {
-            /* The line may have had seq 0, which the reader treats as no seq. */
-            whole = false;
+        } else if (has_seq && last == HISTORY_NONE) {
+            check_first_number(verdict, doubts, incarnation, line);
+            last = line;
+        } else if (has_seq) {
+            check_number(verdict, last, line, history->events[last].seq + 1);
+            last = line;
+        } else if (last == HISTORY_NONE && !history->trusted) {
+            doubts->about_numbers = true; /* the line may have had seq 0, which the reader treats as no seq */
         } else if (verdict_break(verdict)) {
             verdict_explain(verdict,
-                            verdict->history->commands[event->command].has_seq_zero
+                            history->commands[event->command].has_seq_zero
                                 ? _("{1} delivered {2} with the number 0, but seq must begin at 1")
                                 : _("{1} delivered {2} without a number"),
-                            the_writer(number), the_command(event->command));
-            verdict_cite(verdict, number);
+                            the_writer(line), the_command(event->command));
+            verdict_cite(verdict, line);
         }
-        *shows_epochs &= check_epoch(verdict, &highest_epoch, number);
+        check_epoch(verdict, doubts, &highest_epoch, line);
     }
-    return whole;
 }
 
 void judge_gap_free(struct judging *judging, struct verdict *verdict)
 {
     const struct history *history = judging->history;
     uint32_t highest_epoch = HISTORY_NONE;
-    bool whole = true;
-    bool shows_epochs = true;
+    struct doubts doubts = {};
 
     if (history->numbered_count == 0) {
         verdict_exempt(verdict, _("no command has a seq"));
@@ -213,24 +226,24 @@ void judge_gap_free(struct judging *judging, struct verdict *verdict)
     check_one_to_one(history, verdict);
     check_contents(history, verdict);
     for (size_t i = 0; i < history->numbered_count; i++) {
-        shows_epochs &=
-            check_epoch(verdict, &highest_epoch, history->commands[history->numbered[i].command].seq_event);
+        uint32_t line = history->commands[history->numbered[i].command].seq_event;
+        check_epoch(verdict, &doubts, &highest_epoch, line);
     }
     for (size_t i = 0; i < history->incarnation_count; i++) {
         const struct process *process = &history->processes[history->incarnations[i].process];
         if (process->logs_seq) {
-            whole &= check_incarnation(verdict, &history->incarnations[i], &shows_epochs);
+            check_incarnation(verdict, &doubts, &history->incarnations[i]);
         } else if (process->delivery_count > 0) { /* other programs need not log numbers */
-            whole = false;
+            doubts.about_numbers = true;
         }
     }
     if (verdict->count > 0) {
         verdict_count(verdict, verdict->count,
                       "in %" PRIu64 " case, a number was reused, skipped or out of order",
                       "in %" PRIu64 " cases, a number was reused, skipped or out of order");
-    } else if (!shows_epochs) {
+    } else if (doubts.about_epochs) {
         verdict_doubt(verdict, _("a delivery shows no epoch, although an earlier one had an epoch above 1"));
-    } else if (!whole) {
+    } else if (doubts.about_numbers) {
         verdict_doubt(verdict,
                       _("the logs do not show the numbers of all commands: log seq with each delivery"));
     } else {
