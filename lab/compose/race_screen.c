@@ -56,24 +56,6 @@ void race_screen_begin(const struct part_plan *plan)
 
 /* ---- the replicas, side by side ---- */
 
-/* A narrow column has no room for "hold    #2 demo1 = B". All steps of a table are about the key that its
- * heading names, so "hold    #2 B" says the same. */
-static void shorten_steps(struct column *column)
-{
-    for (struct column_cell *cell = column->cells; cell < column->cells + column->count; cell++) {
-        char *equals = strstr(cell->text, " = ");
-        if (equals == nullptr) {
-            continue;
-        }
-        const char *value = equals + strlen(" = ");
-        char *key = equals;
-        while (key > cell->text && key[-1] != ' ') {
-            key--;
-        }
-        memmove(key, value, strlen(value) + 1);
-    }
-}
-
 static void print_replicas(const struct screen *screen, void (*fill)(struct column *, const struct screen *,
                                                                      const struct tracked_replica *))
 {
@@ -82,11 +64,10 @@ static void print_replicas(const struct screen *screen, void (*fill)(struct colu
 
     for (size_t i = 0; i < tracker->replica_count; i++) {
         size_t room = COLUMNS / tracker->replica_count - strlen(GAP);
-        columns[i] = (struct column){.margin = GAP, .width = MIN(REPLICA_WIDTH, room)};
+        columns[i] = (struct column){.margin = GAP,
+                                     .width = MIN(REPLICA_WIDTH, room),
+                                     .omits_key = room < REPLICA_WIDTH};
         fill(&columns[i], screen, &tracker->replicas[i]);
-        if (room < REPLICA_WIDTH) {
-            shorten_steps(&columns[i]);
-        }
         if (columns[i].count == 0) {
             column_add(&columns[i], STYLE_FAINT, text_of(_("(nothing)")));
         }

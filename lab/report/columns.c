@@ -149,8 +149,9 @@ struct text value_as_typed(const struct history *history, uint32_t value)
     return json_as_typed(history_text(history, value));
 }
 
-/* Appends "#2 x = 1". */
-static void describe_numbered(struct buffer *out, const struct history *history, int64_t number)
+/* Appends "#2 x = 1", or "#2 1" without the key. */
+static void describe_numbered(struct buffer *out, const struct history *history, int64_t number,
+                              bool omits_key)
 {
     const struct event *event = &history->events[number];
 
@@ -167,7 +168,7 @@ static void describe_numbered(struct buffer *out, const struct history *history,
         sentence_add(out, history, "#{1} ", the_count(seq));
     }
     if (command->effect == EFFECT_SETS && command->key != NAMES_NONE && command->value != NAMES_NONE) {
-        sentence_add(out, history, "{1} = {2}", the_name(command->key),
+        sentence_add(out, history, omits_key ? "{2}" : "{1} = {2}", the_name(command->key),
                      the_text(value_as_typed(history, command->value)));
     } else {
         describe_logged(out, history, number);
@@ -178,7 +179,7 @@ void column_add_step(struct column *column, const struct history *history, uint3
 {
     struct buffer command = {};
 
-    describe_numbered(&command, history, event);
+    describe_numbered(&command, history, event, column->omits_key);
     column_add_step_of_kind(column, history->events[event].kind, buffer_text(&command));
     buffer_free(&command);
 }

@@ -10,6 +10,7 @@
 struct column {
     const char *margin; /* precedes each cell */
     size_t width;       /* a longer cell is cut, so that it still differs from the other cells */
+    bool omits_key;     /* a step shows "#2 1" for "#2 x = 1"; the table's heading names the key */
     struct column_cell {
         char text[COLUMN_TEXT_MAX];
         enum style style;
