@@ -186,7 +186,7 @@ static void find_losses(struct failover *failover, const struct verdict *verdict
 static void describe_kill(const struct failover *failover, const struct part_plan *plan,
                           struct buffer *explanation)
 {
-    bool is_first = plan->first_alias != nullptr && text_is(failover->target, "node1");
+    bool is_first = plan->first_role != nullptr && text_is(failover->target, "node1");
     bool is_elected = plan->leader_alias != nullptr && failover->coordinator;
     char seconds[WORDS_NUMBER_MAX];
 

@@ -119,6 +119,9 @@ bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER
 
 /* ---- schedules ---- */
 
+/* A schedule may call a member by an alias or by a role. An alias, such as follower1, always means the same
+ * member, so it is replaced before the run. A role, such as backup, is resolved when its event is due. */
+
 unsigned part_plan_broker(const char *target)
 {
     struct text number = text_of(target);
@@ -131,8 +134,8 @@ unsigned part_plan_broker(const char *target)
 
 unsigned part_plan_find_alias(const struct part_plan *plan, unsigned nodes, struct text name)
 {
-    for (unsigned number = 1; plan->first_alias != nullptr && number <= nodes; number++) {
-        const char *alias = number == 1 ? plan->first_alias : STRING_OF("%s%u", plan->other_role, number - 1);
+    for (unsigned number = 1; plan->first_role != nullptr && number <= nodes; number++) {
+        const char *alias = number == 1 ? plan->first_role : STRING_OF("%s%u", plan->other_role, number - 1);
         if (text_is_caseless(name, alias)) {
             return number;
         }
@@ -144,11 +147,11 @@ void part_plan_resolve(const struct part_plan *plan, unsigned nodes, char name[S
 {
     unsigned number = part_plan_find_alias(plan, nodes, text_of(name));
 
-    if (number == 1 && plan->is_short) { /* another node may take over, so the alias stays a role */
-        text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->first_alias));
+    if (number == 1 && plan->is_short) { /* another node may take over, so this name is a role */
+        text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->first_role));
     } else if (number > 0) {
         part_plan_name(MEMBER_NODE, number, name, SCHEDULE_TARGET_MAX);
-    } else if (plan->leader_other != nullptr && strcmp(name, plan->leader_other) == 0) {
+    } else if (plan->elects == MEMBER_SERVER && text_is_one_of(text_of(name), "leader primary")) {
         text_copy(name, SCHEDULE_TARGET_MAX, text_of(plan->leader_alias));
     }
 }
@@ -201,40 +204,44 @@ static void add_name(struct buffer *names, const char *name)
     }
 }
 
+/* Lists the members and the roles. */
+static void list_targets(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], unsigned brokers,
+                         struct buffer *names)
+{
+    struct part_member member;
+
+    for (size_t i = 0; part_plan_member(plan, counts, i, &member); i++) {
+        add_name(names, member.name);
+    }
+    for (unsigned i = 1; i <= brokers; i++) { /* the nodes of RabbitMQ */
+        add_name(names, brokers > 1 ? STRING_OF("broker%u", i) : "broker");
+    }
+    add_name(names, plan->is_short ? plan->first_role : nullptr);
+    add_name(names, plan->leader_alias);
+    add_name(names, plan->follower_alias);
+}
+
 int part_plan_complete(const struct part_plan *plan, const unsigned counts[MEMBER_KINDS], unsigned brokers,
                        struct schedule *schedule, struct error *error)
 {
     struct buffer names = {};
-    struct part_member member;
 
     for (size_t i = 0; i < schedule->count; i++) {
         struct schedule_event *event = &schedule->events[i];
         resolve_aliases(plan, counts[MEMBER_NODE], brokers, event->target);
         struct text target = text_of(event->target);
-        event->is_role = text_is(target, plan->leader_alias) || text_is(target, plan->follower_alias) ||
-                         text_is(target, plan->first_alias);
+        event->is_role = text_is(target, plan->first_role) || text_is(target, plan->leader_alias) ||
+                         text_is(target, plan->follower_alias);
         if (plan->has_broker && brokers == 0 && part_plan_broker(event->target) > 0) {
             /* The lab must not kill or pause the broker in AMQP_URL, because other programs may use it. */
             return error_set(error, ERROR_CONFIG, "--%s: this works only on a private broker; unset AMQP_URL",
                              schedule_action_name(event->action));
         }
     }
-    for (size_t i = 0; part_plan_member(plan, counts, i, &member); i++) {
-        add_name(&names, member.name);
-    }
-    for (unsigned i = 1; i <= brokers; i++) { /* the nodes of RabbitMQ */
-        snprintf(member.name, sizeof member.name, brokers > 1 ? "broker%u" : "broker", i);
-        add_name(&names, member.name);
-    }
-    add_name(&names, plan->is_short ? plan->first_alias : nullptr);
-    add_name(&names, plan->leader_alias);
-    add_name(&names, plan->follower_alias);
+    list_targets(plan, counts, brokers, &names);
     int code = schedule_complete(schedule, buffer_string(&names), error);
     buffer_free(&names);
-    if (code != 0) {
-        return code;
-    }
-    return check_partitions(schedule, error);
+    return code != 0 ? code : check_partitions(schedule, error);
 }
 
 const char *part_plan_program(const struct part_plan *plan)

@@ -82,9 +82,7 @@ struct part_plan {
         unsigned operations, rate;
         uint32_t timeout_ms;
     } pace;                           /* the defaults of --ops, --rate and --timeout, or zeros */
-    const char *first_alias;          /* another name for node1, or nullptr */
     const char *leader_alias;         /* the name for the current leader; nullptr: no election */
-    const char *leader_other;         /* a synonym of leader_alias, or nullptr */
     const char *follower_alias;       /* the name for the first non-leader, or nullptr */
     const char *setting;              /* "NAME=value" for all members, or nullptr */
     const char *failover_node;        /* the members to kill for "survives a node" */
@@ -166,11 +164,11 @@ bool part_plan_member(const struct part_plan *plan, const unsigned counts[MEMBER
 /* Writes a name such as "node2" or "acceptor-1". */
 void part_plan_name(enum member_kind kind, unsigned number, char *out, size_t size);
 
-/* In a part with a first_alias, the nodes also have the names of its Compose file: leader is node1, and
+/* In a part with a first_role, the nodes also have the names of its Compose file: leader is node1, and
  * follower1 is node2. Returns the number of that node, or 0 if none of the `nodes` has this alias. */
 unsigned part_plan_find_alias(const struct part_plan *plan, unsigned nodes, struct text name);
 
-/* Replaces such an alias by the node's name, and leader_other by leader_alias. */
+/* Replaces such an alias by the node's name, and in the chat both leader and primary by leader_alias. */
 void part_plan_resolve(const struct part_plan *plan, unsigned nodes, char name[SCHEDULE_TARGET_MAX]);
 
 /* Resolves fixed aliases in the schedule, sorts it, and checks it against the members. */

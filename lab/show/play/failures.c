@@ -247,7 +247,7 @@ const struct member *failures_find_restarted(struct group *group, struct text na
     char target[SCHEDULE_TARGET_MAX];
 
     join_names(name, typed);
-    if (text_is(text_of(typed), group->plan->first_alias) && is_down(&group->members[0])) {
+    if (text_is(text_of(typed), group->plan->first_role) && is_down(&group->members[0])) {
         return &group->members[0];
     }
     return group_resolve(group, typed, target) ? group_find(group, target) : nullptr;
