@@ -8,7 +8,4 @@ $(OUT)/libshort-engine.a: $(call objects,lab/try/order_search/screen.c lab/base/
 $(short_libraries):
 	$(archive)
 
-# `lab grade` checks the file of a level before it starts a simulation.
-$(lab_library): $(call objects,lab/try/short/level_file.c)
-
 tested-programs: $(short_libraries)
