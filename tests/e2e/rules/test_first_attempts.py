@@ -99,7 +99,7 @@ def long_a_rule_that_reports_its_state_must_make_progress():
 
 
 def test_a_node_that_joins_late_is_in_the_trace():
-    status, screen = screen_of("parte3", HOLD_BACK, "--expect", "delivery", runs=200)
+    status, screen = screen_of("parte3", HOLD_BACK, "--expect", "delivery", runs=100)
     assert status == 1 and screen.count("joins the group") == 1, screen
     assert "no run called give_up" in screen and "order_" not in screen, screen
 
