@@ -89,7 +89,7 @@ def long_a_class_gets_its_grades_and_no_program_reaches_the_teachers_files_or_th
         students = write(folder, "class.txt", "\n".join([*programs, "absent"]))
 
         status, text, rows = grade(folder, "--level", "restart", "--students", students)
-        assert status == 2 and "This is the task for short.c" in text, text
+        assert status == 2 and "This is the task for" not in text, text  # --level says so
         assert results(rows) == {
             "right": ("tried", "1"),
             **dict.fromkeys(["wrong", "hangs", "looks", "prints"], ("tried", "0")),
