@@ -124,6 +124,7 @@ def long_each_task_is_worth_a_point_and_a_points_file_replaces_that():
 
         os.remove(f"{folder}/class/davi.c")
         status, text, rows = grade(folder, "--points", write(folder, "points", "order 1\ncatch-up 2.5\n"))
+        assert "This is the task for short.c" in text, text
         assert status == 0 and column(rows, "points") == {"ana": "3.5", "bia": "3.5", "caio": "1"}, text
 
 

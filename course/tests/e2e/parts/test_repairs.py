@@ -160,6 +160,26 @@ def story_of_edit(part, level, old, new):
     return verdict["story"]
 
 
+def long_a_small_memory_of_a_reliable_node_is_found():
+    remembering = "add_name(delivered, id);"
+    forgetting = "if (cJSON_GetArraySize(delivered) > 100) { cJSON_DeleteItemFromArray(delivered, 0); }"
+    assert "twice" in story_of_edit("parte1", "reliable", remembering, remembering + forgetting)
+
+    keeping = 'cJSON_AddObjectToObject(item, "acks");'
+    dropping = "if (cJSON_GetArraySize(unfinished) > 64) { cJSON_DeleteItemFromArray(unfinished, 0); }"
+    assert "lacks" in story_of_edit("parte1", "reliable", keeping, keeping + dropping)
+
+
+def long_a_clock_without_a_timer_meets_a_silence_and_never_the_time_zero():
+    ready = "static bool is_ready(const cJSON *command)\n{"
+    skipping = """static uint64_t last_ms;
+        uint64_t now_ms = uv_now(uv_default_loop());
+        bool was_silent = last_ms != 0 && now_ms - last_ms > 600000;
+        last_ms = now_ms;
+        if (was_silent) { return true; }"""
+    assert "other order" in story_of_edit("parte1", "fifo", ready, ready + skipping)
+
+
 def long_a_set_is_typed_again_at_the_levels_at_which_no_set_follows():
     numbering = 'command_set_number(command, "seq", ++last_seq);'
     check = """static char seen[256];

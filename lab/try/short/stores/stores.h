@@ -32,8 +32,7 @@ enum {
     DO_PASS,          /* up to `message` milliseconds pass, with a budget of `from` steps */
     DO_SLOW_DOWN,     /* `message` becomes `slow_links`, and `from` becomes `has_jitter` */
     DO_LINES,         /* the lines of a level's file are taken, up to the one with the index `message` */
-    DO_FLOOD, /* the user types FLOOD_SETS SETs; the first stays in transit to `from`, which may be NO_PROCESS
-               */
+    DO_FLOOD,         /* FLOOD_SETS SETs; the first stays in transit to `from`, or all do if `message` is 1 */
 };
 
 struct set {

@@ -230,12 +230,13 @@ static void write_in_a_burst(unsigned sender)
     }
 }
 
-/* A search has two floods, one of them with a late message. A takeover has no late message, and so only one
- * flood. Returns false for the other runs. */
+/* A search has two floods. In one, the first SET is late. In the other, all SETs are late at one node, and
+ * are then lost if the level allows that. A takeover has only the second. Returns false for the other runs.
+ */
 static bool play_flood(void)
 {
     const unsigned period = world.level->runs / (world.level->kills_for_good ? 1 : 2);
-    const bool has_late_message = world.run->seed / period % 2 == 0 && !world.level->kills_for_good;
+    const bool are_all_late = world.run->seed / period % 2 == 0 || world.level->kills_for_good;
 
     if (world.run->seed % period != 1 || world.part->is_paxos) {
         return false;
@@ -245,7 +246,11 @@ static bool play_flood(void)
     const unsigned sender = draw_sender();
     const unsigned other = (sender + 1 + stores_below(world.count - 1)) % world.count;
 
-    stores_take((struct cluster_step){DO_FLOOD, .from = has_late_message ? other : NO_PROCESS, .to = sender});
+    stores_take((struct cluster_step){DO_FLOOD, are_all_late, .from = other, .to = sender});
+    if (are_all_late) {
+        stores_take(
+            (struct cluster_step){world.level->kills_for_good ? DO_KILL_FOR_GOOD : DO_LOSE, .to = sender});
+    }
     return true;
 }
 
@@ -389,6 +394,9 @@ static void play_history(void)
         take_long_fault(large_budget(), sender);
     } else if (percent < 10) {
         write_steadily(sender);
+        if (stores_happens(40) && draw_has_room()) {
+            pass_long_time(draw_budget());
+        }
         play_overtaking(sender);
         stores_take((struct cluster_step){DO_PASS});
         profile.length = 0;

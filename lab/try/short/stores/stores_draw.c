@@ -206,7 +206,7 @@ static bool draw_step(struct cluster_step *step)
     if (file_next_line() < profile.lines) {
         offer(&draw, profile.typing, (struct cluster_step){DO_LINES, file_next_line()}, 0);
     }
-    if (profile.waits > 0 && time_of_next_timer() != NO_TIMER) {
+    if (profile.waits > 0) {
         offer(&draw, profile.slow, (struct cluster_step){DO_PASS}, 0);
     }
     if (profile.losses > 0 && world.packet_count > 0) {

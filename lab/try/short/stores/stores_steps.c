@@ -255,44 +255,66 @@ static void take_step_of_group(struct cluster_step step)
     }
 }
 
-/* Each message arrives at once, except for one. The trace shows only the SET at which the run fails. */
-static void flood(struct cluster_step step)
+/* Delays what the sender has just sent to the late receiver. If the network duplicates, each other receiver
+ * gets the first SET at once, and a copy of it later. Returns false if no message goes to the late one. */
+static bool delay_in_flood(struct cluster_step step, bool is_first)
 {
-    const unsigned first_id = 500; /* above those of the other SETs */
-    const char *name = name_of(step.to);
-    const char *late = "";
+    const size_t count = world.packet_count;
+    bool has_delayed = false;
 
-    for (unsigned i = 0; i < FLOOD_SETS && !recorder.failed; i++) {
-        stores_type((struct cluster_step){DO_SET, first_id + i, .to = step.to});
-        for (size_t packet = 0; i == 0 && packet < world.packet_count; packet++) {
-            if (world.packets[packet].to == step.from && step.from < world.count) {
-                world_delay(packet);
-                late = name_of(step.from);
-            }
+    for (size_t i = 0; i < count; i++) {
+        if (world.packets[i].to == step.from && step.from < world.count) {
+            world_delay(i);
+            has_delayed = true;
+        } else if (is_first && world.level->loses_and_duplicates) {
+            world_duplicate(i);
+            world_delay(i);
         }
-        time_pass((struct passage){});
-        if (recorder.on) {
-            recorder_fold();
-            TELL("", ngettext("(%s has read %u SET)", "(%s has read %u SETs)", i + 1), name, i + 1);
-        }
-        if (late[0] != '\0') {
-            TELL("", _("(the first one is still in transit to %s)"), late);
-        }
+    }
+    return has_delayed;
+}
+
+static void tell_flood(struct cluster_step step, unsigned count, bool has_delayed)
+{
+    const char *name = name_of(step.to);
+
+    recorder_fold();
+    TELL("", ngettext("(%s has read %u SET)", "(%s has read %u SETs)", count), name, count);
+    if (has_delayed) {
+        TELL("",
+             step.message != 0 ? _("(they are still in transit to %s)")
+                               : _("(the first one is still in transit to %s)"),
+             name_of(step.from));
     }
 }
 
-static bool can_flood(struct cluster_step step)
+/* All other messages arrive at once. The trace shows only the SET at which the run fails. */
+static void flood(struct cluster_step step)
 {
-    bool is_punctual = world.level->kills_for_good;
+    const unsigned first_id = 500; /* above those of the other SETs */
+    bool has_delayed = false;
 
-    return stores.set_count == 0 && stores_can_type(step) && !(is_punctual && step.from != NO_PROCESS);
+    for (unsigned i = 0; i < FLOOD_SETS && !recorder.failed; i++) {
+        stores_type((struct cluster_step){DO_SET, first_id + i, .to = step.to});
+        if (i == 0 || step.message != 0) {
+            has_delayed = delay_in_flood(step, i == 0);
+        }
+        time_pass((struct passage){});
+        if (recorder.on) {
+            tell_flood(step, i + 1, has_delayed);
+        }
+    }
+    /* A flood takes only milliseconds. After it, a takeover's messages are punctual again. */
+    for (size_t i = 0; world.level->kills_for_good && i < world.packet_count; i++) {
+        world.packets[i].is_delayed = false;
+    }
 }
 
 static bool take_step_of_process(struct cluster_step step, struct cluster_step scheduled_kill)
 {
     if (step.kind == DO_SET && stores_can_type(step)) {
         finish(step, scheduled_kill, stores_type(step));
-    } else if (step.kind == DO_FLOOD && can_flood(step)) {
+    } else if (step.kind == DO_FLOOD && stores.set_count == 0 && stores_can_type(step)) {
         note(step);
         flood(step);
     } else if (step.kind == DO_RECEIVE) {
