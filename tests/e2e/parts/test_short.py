@@ -568,7 +568,8 @@ def test_each_simplification_is_a_task_or_a_row_of_the_table():
 
     for language in ("", ".pt-BR"):
         page = read(f"docs/tasks{language}.md")
-        assert re.findall(r"`build/lab try (\w+) --short --level ([\w-]+)`", page) == list(TASKS)
+        levels = re.findall(r"`docker compose run --rm core try --level ([\w-]+)`", page)
+        assert levels == [level for _, level in TASKS]  # the next test checks each task's folder
         page = read(f"docs/simplifications{language}.md")
         for function, path in re.findall(r"\[`(\w+)`\]\((.*?)\)", page):
             assert re.search(rf"^\w.*\b{function}\(", read("docs", path), re.M), (function, path)
