@@ -14,8 +14,8 @@ TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z"
 
 NAMES = {
     str: """ts level node event message message_uuid sender_id command_type key part role machine program
-        reason link broker peer status fault from to state ballot term kind body in_sync accounts target leader
-        receiver_id forwarder_id delay_range_ms""",
+        reason link broker peer status fault from to state ballot term kind body in_sync accounts target
+        leader receiver_id forwarder_id delay_range_ms""",
     int: """seq epoch ordem_local keys silent_ms latency_us delay_ms installed_seq proposal_number proposer_id
         from_instance instance accepted done failed round changes heartbeats clock_rounds count acceptor""",
     bool: "leaving data_loss",

@@ -186,9 +186,9 @@ def long_nodes_that_have_different_alternatives_fail_and_only_the_named_keys_cou
 
 def with_late_write(seconds, statement):
     """Parte 3, in which node1 keeps its command for some time, beside a timer that never rests."""
-    timers = f"""static cJSON *kept;
+    timers = """static cJSON *kept;
         static int left;
-        static void tick(void) {{ if (--left == 0) {{ broker_send(INBOX, kept); }} timer_set(1000, tick); }}"""
+        static void tick(void) { if (--left == 0) { broker_send(INBOX, kept); } timer_set(1000, tick); }"""
     keeping = f"""if (strcmp(node_name(), "node1") != 0) {{ {FORWARDING} return; }}
         {statement}
         command_replace(&kept, command);

@@ -33,8 +33,9 @@ static void draw_numberings(struct model models[NUMBERINGS], uint64_t seed)
 
     for (int64_t i = 0; i < NUMBERINGS; i++) {
         bool is_new = i == 0 || random_below(&random, 5) == 0;
-        models[i] =
-            is_new ? (struct model){.notes.group = 100 + i} : models[random_below(&random, (uint64_t)i)];
+        const struct model fresh = {.notes.group = 100 + i};
+
+        models[i] = is_new ? fresh : models[random_below(&random, (uint64_t)i)];
         take_over(&models[i], i + 1, is_new ? 0 : 1 + (int64_t)random_below(&random, LENGTH));
     }
 }

@@ -59,7 +59,8 @@ static bool read_answer(struct text line, const char *key, char **value)
 {
     bool has_key = text_skip(&line, key) && text_skip(&line, " = ");
     cJSON *json = has_key ? cJSON_ParseWithLength(line.bytes, line.length) : nullptr;
-    struct text text = cJSON_IsString(json) ? text_of(json->valuestring) : line;
+    const char *string = cJSON_GetStringValue(json);
+    struct text text = string != nullptr ? text_of(string) : line;
 
     free(*value);
     *value = json != nullptr && !cJSON_IsNull(json) ? memory_copy_text(text.bytes, text.length) : nullptr;
