@@ -4,9 +4,7 @@
 
 #include "common/base/text.h"
 
-#define RULE_PROGRAM_VARIABLE                                                                                \
-    "ORDEM_RULE" /* for a node: the shell command that starts its rule's program                             \
-                  */
+#define RULE_PROGRAM_VARIABLE "ORDEM_RULE" /* the shell command that starts a node's rule */
 
 enum rule_language { RULE_IN_NO_LANGUAGE, RULE_IN_C, RULE_IN_PYTHON, RULE_IN_JAVA };
 
