@@ -7,6 +7,7 @@ or the name of a file in examples/levels/."""
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -15,6 +16,7 @@ from pathlib import Path
 from browser import visit
 from clone import file_clone, try_in_clone
 from diagrams import check_diagrams
+from files import write
 from ordem import ROOT, lab, scratch_folder, wait_until
 from rabbitmq import shared_broker
 from short_group import Group, compile_short, head_of
@@ -137,6 +139,28 @@ def test_the_page_for_teachers_shows_the_file_of_the_counter():
     lines = Path(ROOT, "examples/levels/counter.level").read_text().partition("\n")[2]
     for page in "docs/assignment.md", "docs/assignment.pt-BR.md":
         assert lines in Path(ROOT, page).read_text(), page
+
+
+def long_the_commands_of_the_page_for_teachers_try_and_grade_the_counter():
+    level = Path(ROOT, "examples/levels/counter.level").read_text()
+    model = patched(model_of("parte1", "counter"))
+    files = {
+        "counter.level": level,
+        "counter-secret.level": level.replace(" m", " other"),
+        "right.c": model,
+        "submissions/ana.c": model,
+        "submissions/bia.c": Path(head_of("parte1")[0]).read_text(),
+    }
+    commands = re.findall(
+        r"^build/lab ((?:try|grade) .*)", Path(ROOT, "docs/assignment.md").read_text(), re.M
+    )
+    with scratch_folder() as folder:
+        for name, text in files.items():
+            write(folder, name, text)
+        for command in commands:
+            status, out, err = lab(*command.split(), cwd=folder, TRY_RUNS="100")
+            assert status == 0, (command, out + err)
+    assert len(commands) == 2 and re.search(r"ana +2 ", out) and re.search(r"bia +0 ", out), out
 
 
 def long_each_right_repair_in_other_habits_holds():
