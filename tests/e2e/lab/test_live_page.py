@@ -184,6 +184,7 @@ def long_a_post_without_a_majority_violates_nothing():
         see(browser, "#verdict.good", "only one primary at a time acknowledged posts")
         browser.picture("live-healed")
 
+        live.until(lambda state: all(each["status"] != "waiting" for each in state["requests"]))
         live.do("kill server1", "kill server3", "bob pub room again")
         see(browser, "#verdict.doubt", "Writes that wait for a majority: 1")
 
