@@ -589,9 +589,12 @@ static void leave_out(struct sim_process *node)
     scheduler.left_out = node;
 }
 
+/* With a wrong rule, the node may have exited. */
 static void write_at(unsigned node)
 {
-    take_step((struct try_step){STEP_SUBMIT, node});
+    if (sim.processes[node].up) {
+        take_step((struct try_step){STEP_SUBMIT, node});
+    }
     settle(true);
 }
 
