@@ -195,19 +195,21 @@ def long_a_small_memory_of_a_reliable_node_is_found():
 
 
 def long_a_clock_without_a_timer_meets_a_silence_and_never_the_time_zero():
-    ready = "static bool is_ready(const cJSON *command)\n{"
+    receiving = "static void receive(cJSON *command)\n{"
     skipping = """static uint64_t last_ms;
         uint64_t now_ms = uv_now(uv_default_loop());
-        bool was_silent = last_ms != 0 && now_ms - last_ms > 600000;
-        last_ms = now_ms;
-        if (was_silent) { return true; }"""
-    assert "other order" in story_of_edit("parte1", "fifo", ready, ready + skipping)
+        if (last_ms != 0 && now_ms - last_ms > 600000) {
+            delivered[sender_of(command)] = cJSON_GetObjectItem(command, "count")->valueint - 1;
+        }
+        last_ms = now_ms;"""
+    assert "other order" in story_of_edit("parte1", "fifo", receiving, receiving + skipping)
 
 
 def long_a_set_is_typed_again_at_the_levels_at_which_no_set_follows():
     numbering = 'command_set_number(command, "seq", ++last_seq);'
     check = """static char seen[256];
-        if (seen[(unsigned char)command_string(command, "value")[0]]++ > 0) { return; }"""
+        const char *value = command_string(command, "value");
+        if (value[1] == '\\0' && seen[(unsigned char)value[0]]++ > 0) { return; }"""
     for level in "catch-up", "both":
         assert "the second SET" in story_of_edit("parte3", level, numbering, check + numbering)
 
