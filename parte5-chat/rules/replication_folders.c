@@ -12,7 +12,8 @@
  * It guarantees: with QUORUM=majority, a return to an earlier folder is no worse than the loss of a disk.
  *
  * It does not recognise an old copy of the current folder. A peer that was given up learns the generation
- * only when it meets the server. */
+ * only when it meets the server. If the server leaves a folder whose generation only a backup has stored, the
+ * next takeover reveals that generation. The server then recovers again, although it lacks nothing. */
 #include "parte5-chat/rules/replication_parts.h"
 
 static void store_generation(const struct replication *replication, unsigned server, int64_t generation,

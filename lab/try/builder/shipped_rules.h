@@ -75,7 +75,7 @@ static const char *const shipped_rules[] = {
     "ab6dd8878fe171ab parte5-chat/rules/reference.h",
     "43298e51313e33f6 parte5-chat/rules/replication.c",
     "3efa5e67022f9412 parte5-chat/rules/replication.h",
-    "4ad0aee668832d62 parte5-chat/rules/replication_folders.c",
+    "26002814ab764ca0 parte5-chat/rules/replication_folders.c",
     "7e43186dba26d4de parte5-chat/rules/replication_idle.c",
     "805993510e8beeee parte5-chat/rules/replication_log.c",
     "be4d3f9dfed006c2 parte5-chat/rules/replication_partition.c",

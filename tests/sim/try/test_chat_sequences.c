@@ -13,6 +13,7 @@
  * 7. With QUORUM=majority, promise 1 also holds if servers lose their disks, as long as only a minority is
  *    recovering. With QUORUM=none, it holds while one disk has the write. Writes may then need all servers
  *    once. A server that starts in another folder, or returns to an earlier one, counts as recovering.
+ *    If it leaves a folder during its recovery, its next recovery may begin only at a later takeover.
  * 8. With QUORUM=majority, a recovering server does not keep a majority of other servers from writing.
  * 9. With QUORUM=majority, promise 1 also holds if all servers restart with other SERVERS, as long as one
  *    server stays, and none is replaced by another before a write is acknowledged. A server may refuse a list
@@ -191,6 +192,7 @@ struct model {
     uint64_t away;            /* the server that the fault separates from its peers */
     uint64_t unserved;        /* the servers that the fault separates from the clients */
     uint64_t recovering;      /* the servers that have lost their disks, and may not have caught up */
+    uint64_t recovering_late; /* the servers whose latest generation the primary may not know */
     bool had_fault;
     bool is_divided; /* the servers have not all met since a partition began */
     bool majority;   /* the current QUORUM */
@@ -224,8 +226,9 @@ static uint64_t model_healthy(const struct model *model)
 
 static bool model_has_majority(const struct model *model)
 {
-    return 2 * __builtin_popcountll(model_healthy(model) & ~model->recovering) >
-           __builtin_popcountll(model->all);
+    uint64_t voters = model_healthy(model) & ~model->recovering & ~model->recovering_late;
+
+    return 2 * __builtin_popcountll(voters) > __builtin_popcountll(model->all);
 }
 
 /* True if a listed server may refuse to start. */
@@ -258,9 +261,12 @@ static void model_switch_quorum(struct model *model)
     model->needs_all = model->majority;
 }
 
-static void model_erase(struct model *model, unsigned server)
+static void model_leave_folder(struct model *model, struct step step)
 {
-    model->recovering |= SERVER_BIT(server);
+    if (step.kind == SWAP_FOLDERS) {
+        model->recovering_late |= model->recovering & SERVER_BIT(step.server);
+    }
+    model->recovering |= SERVER_BIT(step.server);
     model->needs_all |= !model->majority;
 }
 
@@ -332,7 +338,7 @@ static struct model model_after(const struct sequence *sequence, unsigned count)
             model_begin_fault(&model, *step);
         }
         if (leaves_folder(*step)) {
-            model_erase(&model, step->server);
+            model_leave_folder(&model, *step);
         }
         model_settle(&model, step->kind == WRITE, sequence->scope->is_hasty);
     }
@@ -1035,6 +1041,8 @@ static void check_known_sequences(void)
         {3, false, true, "f3 +3 -2 w3 -1 f3 +3 +2 w3 +1 w3"},
         /* It then returns to the second folder, which the first has superseded in turn. */
         {3, false, true, "f2 +2 f2 +2 -3 w3 -1 f2 +2 +3 w3 +1 w3"},
+        /* Only a backup has stored the generation of a folder that server2 then leaves. */
+        {3, false, true, "f2 -3 +2 -1 +3 f2 -3 +1 +3 +2 -1 w3 +1 w3"},
         /* The lowest rank returns without its folder while three of five servers write. */
         {5, false, true, "-5 d1 w5 +1 w5"},
         /* A server that lacks a post starts with ever shorter lists, and no write is acknowledged in
