@@ -47,7 +47,7 @@ class Test:
 SUITES: dict[str, Callable[[Test], bool]] = {
     "edit": lambda test: test.tier == "edit",
     "quick": lambda test: not test.is_long,
-    "plain": lambda test: not test.is_long and test.tier != "edit" and test.has_mark("No sanitizer"),
+    "plain": lambda test: not test.is_long and test.tier != "edit",
     "sample": lambda test: test.is_long and test.tier != "release",
     "long": lambda test: test.is_long and test.tier != "submission only",
 }

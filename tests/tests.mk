@@ -36,13 +36,13 @@ edit_groups := build run test
 all_groups := $(edit_groups) languages browser
 
 ##@ Testing
-.PHONY: tested-programs test-programs test-quick test-plain test-sample test-long
+.PHONY: tested-programs test-programs test-quick test-plain test-sample test-memory test-long
 .PHONY: sim test-docker test-seeds fuzz bench
 tested-programs: $(programs) $(group_lab) $(tool_programs) $(try_libraries)
 tested-programs: $(try_parts:%=$(OUT)/%-program) # or else two tests might build one at the same time
-test-programs test-quick test-plain test-sample test-long test-seeds: tested-programs
+test-programs test-quick test-plain test-sample test-memory test-long test-seeds: tested-programs
 test-programs test-quick: $(c_tests)
-test-programs: setup_groups = $(edit_groups)
+test-programs test-memory: setup_groups = $(edit_groups)
 test-quick test-plain test-sample test-long test-seeds: setup_groups = $(all_groups)
 
 test: setup_groups = $(if $(and $(ONLY),$(call selected,$(script_tests))),$(all_groups),$(edit_groups))
@@ -53,9 +53,14 @@ test: | ready ## the tests for an edit; ONLY=text selects any quick test
 test-quick: ## all quick tests, also those with a browser or a JDK
 	@$(call run_suite,quick)
 
-# For .ci/run: the quick tests that its steps `test` and `address` leave out, and a few of the long ones.
+# For .ci/run: the quick tests that its step `test` leaves out, and a few of the long ones.
 test-plain test-sample: test-%:
 	@$(call run_suite,$*)
+
+# For .ci/run, with a sanitizer: the tests for an edit, but not the simulations, which it makes eight times slower.
+test-memory: tests := $(filter-out $(sim_tests),$(tests))
+test-memory: $(filter $(unit_tests),$(c_tests))
+	@$(call run_suite,edit)
 
 test-long: $(OUT)/tests/sim/judge/test_judge_differential $(OUT)/tests/sim/try/test_chat_sequences
 test-long: ## the slower tests: searches, classrooms, clusters, the page

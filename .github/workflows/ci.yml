@@ -23,7 +23,7 @@ jobs:
       matrix:
         step: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["lint-changed", "test", "plain", "sample", "address"]'
+          && '["lint-changed", "test", "plain", "sample", "memory"]'
           || '["lint", "test", "plain", "long", "address", "thread", "sim", "fuzz"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180 # for the step `long` on two slow cores

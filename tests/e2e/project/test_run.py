@@ -270,12 +270,12 @@ def test_the_marks_decide_in_which_suites_a_test_runs():
 
     assert names("edit") == ["first", "first_unsanitized"]
     assert names("quick") == ["usual", "first", "unsanitized", "first_unsanitized", "threaded"]
-    assert names("plain") == ["unsanitized"]
+    assert names("plain") == ["usual", "unsanitized", "threaded"]
     assert names("quick", "build/sanitize-address-undefined") == ["usual", "first", "threaded"]
     assert names("quick", "build/sanitize-thread") == ["threaded"]
     assert names("sample") == ["sampled", "excerpt"]
     assert names("long") == ["usual", "sampled"]
-    assert names("plain", end="# No sanitizer: a whole file.\n") == ["usual", "unsanitized", "threaded"]
+    assert names("quick", "build/sanitize-address-undefined", "# No sanitizer: a whole file.\n") == []
 
 
 def test_a_mark_without_an_effect_is_refused():

@@ -288,7 +288,6 @@ def long_ladder_of_lamport_clock():
     check_ladder("lamport-clock")
 
 
-# Tier: submission
 def long_ladder_of_mutual_exclusion():
     check_ladder("mutual-exclusion")
 

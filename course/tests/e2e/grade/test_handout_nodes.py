@@ -76,7 +76,6 @@ def contents_of(folder):
     return {path.read_bytes() for path in pathlib.Path(folder).rglob("*") if path.is_file()}
 
 
-# Tier: submission
 def long_a_teachers_exercise_is_handed_out_solved_and_graded():
     need_languages()
     with tempfile.TemporaryDirectory() as folder:
