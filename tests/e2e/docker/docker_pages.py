@@ -398,7 +398,7 @@ def story():
             "core compare",
             "--again",
             "core report",
-            "--service-ports lab live",
+            "--service-ports core live",
         ]
         check("each kind of suggestion came up", all(kind in suggested for kind in kinds), suggested)
         if HAS_COURSE:
